@@ -43,8 +43,7 @@ include(runtime/cmake/requirements.cmake)
 
 # One place for flags; every target links it.
 add_library(troupe_options INTERFACE)
-# Installed headers stay valid C++20, because users' programs include them.
-target_compile_features(troupe_options INTERFACE cxx_std_20)
+target_compile_features(troupe_options INTERFACE cxx_std_23)
 # A C++ library that was configured for an old glibc, as conda-forge's is, times the waits of
 # condition variables by the wall clock. A clock that is set back would then stop the timers.
 # Users' files need the definition too, because the linker may keep their copy of a wait.

@@ -13,7 +13,7 @@ set_target_properties(troupe_actors PROPERTIES UNITY_BUILD_MODE GROUP)
 set_source_files_properties(${each_message} PROPERTIES UNITY_GROUP each_message)
 set_source_files_properties(${others} PROPERTIES UNITY_GROUP others)
 target_link_libraries(troupe_actors PUBLIC troupe_options troupe_cluster troupe_replication
-  troupe_payload troupe_turn troupe_topic CAF::core Threads::Threads)
+  troupe_payload troupe_turn troupe_topic troupe_timer CAF::core Threads::Threads)
 # As one unit it would be too large for GCC to inline what each message needs.
 target_compile_options(troupe_actors PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=200>)

@@ -60,7 +60,8 @@ public:
   template <detail::partition_function F>
   region spawn_region(const std::string& name, F f,
                       region_options options = {}) {
-    return host(name, std::move(options),
+    return host(name,
+                detail::options_for<detail::self_of<F>>(std::move(options)),
                 detail::make_partition_factory(std::move(f)));
   }
 
@@ -69,7 +70,7 @@ public:
   requires(!detail::typed_partition_class<Actor>) region
       spawn_region(const std::string& name, region_options options = {},
                    Ts... xs) {
-    return host(name, std::move(options),
+    return host(name, detail::options_for<Actor>(std::move(options)),
                 detail::make_partition_class_factory<Actor>(std::move(xs)...));
   }
 
@@ -77,17 +78,18 @@ public:
   template <detail::typed_partition_class Actor, class... Ts>
   auto spawn_region(region_options options = {}, Ts... xs) {
     using declared = typename Actor::declaration;
-    return typed_region<declared>{host(
-        declared::name, detail::declared_options<declared>(std::move(options)),
-        detail::make_typed_factory<Actor>(detail::handled_messages<declared>{},
-                                          std::move(xs)...))};
+    return typed_region<declared>{
+        host(declared::name, detail::hosted_options<Actor>(std::move(options)),
+             detail::make_typed_factory<Actor>(
+                 detail::handled_messages<declared>{}, std::move(xs)...))};
   }
 
   /// This program has called `spawn_region` with that name, and this node has
   /// not refused it. The cluster may yet: an event says so.
   bool hosts(const std::string& region) const;
 
-  /// Sends to a region that other nodes host, with the same options. Of one
+  /// Sends to a region that other nodes host, with the same options; it may
+  /// leave out `durability`. Of one
   /// that this node hosts it is the same as `spawn_region` returned.
   region proxy_region(const std::string& name, region_options options = {});
   /// The same for the typed region that `R` declares.

@@ -20,7 +20,7 @@ namespace troupe {
 struct option_sources; // for `runtime/` alone
 
 /// How a node is started. With none of it set: a cluster of one, on a free
-/// port of the loopback interface, that forgets everything when it ends.
+/// port of the loopback interface.
 struct node_options {
   /// How people call the node; unique in its cluster. Empty: made up.
   std::string name;
@@ -30,8 +30,8 @@ struct node_options {
   std::string advertise;
   /// host:port of the HTTP interface; empty: none.
   std::string http;
-  /// Data directory. Empty: a temporary one, deleted at the end, or after a
-  /// crash by the next start; with a durable region ./troupe-data, which stays.
+  /// Data directory. Empty: ./troupe-data/NAME if the node hosts a region with
+  /// a state. Otherwise a temporary one, which is deleted at the end.
   std::string data;
   /// Addresses of nodes to find the cluster at. With `expect` the own one is
   /// among them, written as other nodes dial it. "dns+host:port" stands for all
@@ -64,7 +64,7 @@ struct node_options {
   std::string http_client_ca;
   /// False: the node does not start if a port that others reach is open to
   /// everybody.
-  bool insecure = true;
+  bool insecure = false;
   /// Where they were read from, if `read_options` did: for messages and
   /// `node::reload`.
   std::shared_ptr<const option_sources> sources;
@@ -84,6 +84,9 @@ struct node_options {
   std::string trace_service{};
   /// The machine that this node runs on, where nodes can share one.
   std::string machine{};
+  /// Without `data`, use a temporary directory even for regions with a state,
+  /// as tests do. Stopping the node then deletes that state.
+  bool temporary_data = false;
 };
 
 /// `labels`, and `machine` as the label `troupe.machine`.

@@ -120,7 +120,6 @@ int run(int argc, char** argv, const program_setup& setup = {}) {
 }
 
 /// The same with other defaults, which flags, variables and the file override.
-/// The option `insecure` always defaults to false.
 template <class... Types>
 int run(int argc, char** argv, const node_options& defaults,
         const program_setup& setup = {}) {

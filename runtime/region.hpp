@@ -47,9 +47,14 @@ struct region_options {
   /// so many threads of their own, and stall no other actors. 0: they share
   /// those of all actors. Each node's own too.
   std::size_t blocking_threads = 0;
-  /// `replicated`: what was acknowledged survives the end of any process.
-  /// Actors record events for it; see partition::on_event.
-  troupe::durability durability = troupe::durability::none;
+  /// `replicated`: what was acknowledged survives the end of any process. It is
+  /// the default for a `durable_partition`; other actors need `on_event`.
+  /// `none`: a crash loses the state. A new region whose actor has a state or
+  /// timers must have one of the two. A proxy needs neither.
+  std::optional<troupe::durability> durability{};
+  /// The actor's state may be lost at any time, also in a move. It then needs
+  /// no durability, no hooks and no data directory. Each node's own.
+  bool disposable = false;
   /// Of a durable region: the nodes that keep a partition have an actor of it
   /// ready, with its state, so that no state has to be loaded after a crash.
   /// Takes the memory of the states once more on each. Each node's own.
@@ -73,6 +78,12 @@ struct region_options {
   std::optional<std::uint32_t> entities_grow_to{};
   /// Internal: set for typed regions, from their declaration.
   const calls::region_api* api = nullptr;
+  /// Internal: set from the type of the actor.
+  struct actor_facts {
+    bool has_state = false;
+    bool has_timers = false;
+    bool is_durable = false;
+  } actor{};
 
   static constexpr std::chrono::milliseconds never = never_spills;
 };
@@ -92,6 +103,28 @@ concept typed_partition_class = requires {
   typename Actor::declaration::api;
 };
 
+template <class State>
+constexpr bool holds_state(const stateful_partition<State>*) {
+  return !std::is_empty_v<State>;
+}
+constexpr bool holds_state(const partition*) {
+  return false;
+}
+
+template <class Actor>
+region_options options_for(region_options options) {
+  options.actor.is_durable = requires {
+    typename Actor::durable_state;
+  };
+  options.actor.has_state =
+      options.actor.is_durable || holds_state(static_cast<Actor*>(nullptr));
+  return options;
+}
+
+template <class F>
+using self_of = std::remove_pointer_t<typename caf::detail::tl_head<
+    typename caf::detail::get_callable_trait<F>::arg_types>::type>;
+
 /// From `caf::behavior f(Self*)`, where Self is `partition` or a
 /// `stateful_partition<State>`, to a factory.
 template <class F>
@@ -99,7 +132,7 @@ partition_factory make_partition_factory(F f) {
   using args = typename caf::detail::get_callable_trait<F>::arg_types;
   static_assert(caf::detail::tl_size<args>::value == 1,
                 "a partition function takes its self pointer");
-  using self = std::remove_pointer_t<typename caf::detail::tl_head<args>::type>;
+  using self = self_of<F>;
   static_assert(std::is_base_of_v<partition, self>,
                 "the self pointer is a troupe::partition* or a "
                 "troupe::stateful_partition<State>*");

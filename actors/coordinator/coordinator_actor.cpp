@@ -241,6 +241,12 @@ void coordinator_actor::watch_handlers() {
   }
 }
 
+static bool lacks_durability(const hosted_region& ours,
+                             const region_record& region) {
+  return ours.state.choice != durability_choice::stated
+         && region.is_durability_unstated;
+}
+
 void coordinator_actor::host(hosted_region region) {
   auto settings = region.settings;
   bool hosts = region.hosts;
@@ -249,7 +255,10 @@ void coordinator_actor::host(hosted_region region) {
       &plane_, settings.name,
       known ? known->settings.keep_running : settings.keep_running,
       core_->config().settings.stop_deadline, region.on_exception,
-      region.threads, settings.durable(), region.standby, region.api);
+      region.threads, settings.durable(), region.standby, region.api,
+      region.state);
+  auto choice = region.state.choice;
+  region.context->lacks_durability = known && lacks_durability(region, *known);
   if (region.make) // each order has a copy, but not of the user's arguments
     region.make =
         [make = std::make_shared<partition_factory>(std::move(region.make))](
@@ -262,7 +271,7 @@ void coordinator_actor::host(hosted_region region) {
   if (known && known->settings.durable() && core_->joined())
     for (partition_id p = 0; p < known->partitions.size(); ++p)
       want_standby({known->id, p}, known->partitions[p]);
-  core_->announce(std::move(settings), hosts);
+  core_->announce(std::move(settings), hosts, choice);
 }
 
 void coordinator_actor::command(
@@ -406,8 +415,11 @@ void coordinator_actor::on(const region_changed& x) {
                       region->growth);
   if (region->settings.entities)
     wake_splitting(*region);
-  if (auto here = hosted_.find(region->settings.name); here != hosted_.end())
-    here->second.context->keep_running = region->settings.keep_running;
+  if (auto here = hosted_.find(region->settings.name); here != hosted_.end()) {
+    auto& context = *here->second.context;
+    context.keep_running = region->settings.keep_running;
+    context.lacks_durability = lacks_durability(here->second, *region);
+  }
   ports_.region_changed(*region);
 }
 
@@ -509,6 +521,8 @@ void coordinator_actor::on(const cancel_stop& x) {
 }
 
 void coordinator_actor::on(const stop_actor& x) {
+  if (auto actor = x.at_once ? find(x.key, x.epoch) : nullptr)
+    partition_runtime::of(actor).life.request_save();
   plane_.receiver().close(x.key, x.epoch);
 }
 
@@ -571,6 +585,19 @@ bool coordinator_actor::puts_off(partition_report& failure,
   return true;
 }
 
+// The other regions continue, and no partition is quarantined, so a corrected
+// program starts without a command.
+void coordinator_actor::refuse_region(const partition_report& refusal,
+                                      partition_runtime& of) {
+  auto actor = actors_.take(refusal.key);
+  if (of.journal())
+    of.life.abandon();
+  auto& name = of.region().name;
+  if (auto& here = hosted_.at(name); std::exchange(here.make, nullptr))
+    plane_.listener().region_refused(name, refusal.why);
+  core_->actor_unknown(now(), refusal.key, refusal.epoch);
+}
+
 void coordinator_actor::on_report(partition_report& report) {
   using kind = partition_report::kind;
   // An actor may fail before its maker has handed it over.
@@ -612,6 +639,8 @@ void coordinator_actor::on_report(partition_report& report) {
   } else if (report.what == kind::behind) {
     actors_.take(report.key);
     core_->state_unready(now(), report.key, report.epoch);
+  } else if (report.what == kind::refused) {
+    refuse_region(report, partition_runtime::of(actor));
   } else if (report.what == kind::failed
              && puts_off(report, partition_runtime::of(actor))) {
     return;

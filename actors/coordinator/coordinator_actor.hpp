@@ -45,6 +45,8 @@ struct hosted_region {
   std::optional<partition_id> only{};     // others are other processes'
   caf::execution_unit* threads = nullptr; // of its actors; null: all actors'
   const calls::region_api* api = nullptr; // null: it is untyped
+  state_policy state{};
+  bool needs_directory = false; // one that outlives the process
 };
 
 /// One node's member of the coordinator group: feeds `node_core` and performs
@@ -146,6 +148,7 @@ private:
   void confirm_owner(partition_key key, epoch at);
   void abort_start(partition_key key, epoch at, std::string reason);
   void want_standby(partition_key key, const assignment& now);
+  void refuse_region(const partition_report& refusal, partition_runtime& of);
   bool puts_off(partition_report& failure, partition_runtime& of);
   void abandon_failed(partition_key key);
   void region_deleted(region_id id);

@@ -82,7 +82,7 @@ public:
               content.size() == 3 && content.match_element<proto::TopicJoin>(2))
             return step([&] { return join(content); });
           if (needs_channel(x.content())) {
-            make_response_promise().delegate(region_.router, as_call(x));
+            super::make_response_promise().delegate(region_.router, as_call(x));
             return caf::delegated<caf::message>{};
           }
           return step([&] { return run_single(x.content()); });
@@ -170,7 +170,7 @@ private:
       return caf::delegated<caf::message>{};
     case request_kind::watch:
     case request_kind::results:
-      step([&, ticket = polls_.add(make_response_promise())] {
+      step([&, ticket = polls_.add(super::make_response_promise())] {
         host_->poll(ticket, kind, bytes);
         return caf::message{};
       });
@@ -273,8 +273,8 @@ private:
     if (at >= wake_at_ - wait / 8)
       return;
     wake_at_ = at;
-    delayed_send(this, std::max(at - plane_.now(), boot_time{}),
-                 caf::tick_atom::value, std::int64_t{at.count()});
+    super::delayed_send(this, std::max(at - plane_.now(), boot_time{}),
+                        caf::tick_atom::value, std::int64_t{at.count()});
   }
 
   // The answers wait for the commit like any response. [INV-WATCH-1] A move
@@ -461,8 +461,9 @@ private:
         host_->run_single(key, type, request->SerializePartialAsString(),
                           current_trace().packed());
     pacer_.ran_batch(step_began_, plane_.now());
-    // A rejection is final. A feed would repeat an error until it succeeds.
-    bool ends_here = place() && result.code == errc::rejected;
+    // A rejection is final, but a feed repeats an error unless it diverts it.
+    bool ends_here =
+        place() && !place()->diverts && result.code == errc::rejected;
     if (ends_here
         || (result.code != errc::none && !current_message_id().is_request()))
       plane_.refusals().drop_unaccepted(

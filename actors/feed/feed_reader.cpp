@@ -215,7 +215,7 @@ caf::behavior feed_reader::make_behavior() {
           core_->stop();
           return begin();
         }
-        delayed_send(this, tick_each, tick, beginning);
+        super::delayed_send(this, tick_each, tick, beginning);
         core_->send_at_once(at_once());
         core_->tick(plane_.now());
         look_for_new_actors();
@@ -309,7 +309,7 @@ void feed_reader::begin() {
   if (setup_.replays)
     actors_.assign(setup_.settings.partitions, {});
   next_looked_at_ = 0;
-  delayed_send(this, tick_each, tick, beginnings_);
+  super::delayed_send(this, tick_each, tick, beginnings_);
 }
 
 // What is on its way when an owner is lost runs again: in a durable region that
@@ -342,10 +342,11 @@ void feed_reader::take_inbox() {
       continue; // the core that had asked is gone
     auto became = !why                                 ? feed::outcome::done
                   : code_of(why) == errc::needs_replay ? feed::outcome::forgot
+                  : code_of(why) == errc::rejected     ? feed::outcome::rejected
                   : is_failure(why)                    ? feed::outcome::failed
                                     : feed::outcome::unreachable;
     done_ += became == feed::outcome::done;
-    failed_ += became == feed::outcome::failed;
+    failed_ += why && is_failure(why);
     auto render = [this, &of = why] { return home_system().render(of); };
     core_->answered(p, attempt, became, why ? in_words(render) : std::string{},
                     now);
@@ -505,6 +506,7 @@ void feed_reader::send(const feed::item& what, std::uint32_t attempt) {
                      what.number,       setup_.replays && !what.first,
                      what.after,        what.stored,
                      what.after_stored, core_->resets_offsets()};
+  place.diverts = setup_.settings.sets_aside;
   if (setup_.settings.base > 0)
     place.modulus = setup_.settings.layout().modulus_of(what.partition);
   if (what.number == 0) { // its place is all that counts

@@ -89,7 +89,7 @@ bool commands::begin(const caf::mailbox_element& x, request_context& request) {
       return false;
     }
     if (self_.journal() && !self_.journal()->has_space()) {
-      self_.actor().make_response_promise().deliver(make_error(
+      self_.mailbox.make_promise().deliver(make_error(
           errc::overloaded, "the message has not run, because a disk of the "
                             "partition has too little room for its ID"));
       return false;
@@ -111,7 +111,7 @@ void commands::refuse(const open_command& next) {
   plane.refusals().drop_unaccepted({self_.region().name, self_.key().partition,
                                     next.key.substr(0, key_shown_max),
                                     errc::overloaded, std::string{next.type}});
-  self_.actor().make_response_promise().deliver(make_error(
+  self_.mailbox.make_promise().deliver(make_error(
       errc::overloaded, "the message has not run, because once_memory has no "
                         "room for another ID of this key"));
 }
@@ -124,7 +124,7 @@ bool commands::answers_duplicate(const open_command& next) {
                    : std::nullopt;
   if (running == open_.end() && !known)
     return false;
-  auto promise = self_.actor().make_response_promise();
+  auto promise = self_.mailbox.make_promise();
   if (known || !(next.is_request || next.is_of_stream))
     promise.deliver(known && !next.is_of_stream ? decode(*known)
                                                 : caf::message{});
@@ -318,11 +318,9 @@ void commands::sweep() {
   for (auto& one : types_)
     period = std::min(period, one.period);
   if (has_sweep_timer_)
-    self_.actor().delayed_send(
-        &self_.actor(),
+    self_.mailbox.post_after(
         std::max<boot_time>(period / 10, std::chrono::seconds{1}),
-        partition_control{partition_control::kind::upkeep,
-                          [this] { sweep(); }});
+        [this] { sweep(); });
 }
 
 void commands::load(const proto::KeptCommand& row) {

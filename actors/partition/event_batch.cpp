@@ -55,7 +55,7 @@ void event_batch::add(const std::string& key, const message& event) {
   const auto& type = event.GetDescriptor()->full_name();
   auto size = event.ByteSizeLong();
   auto before = bytes_.size();
-  check_size(before + key.size() + size);
+  check_size(this->size() + key.size() + size);
   auto* at = add_field(
       1, field_bytes(key.size()) + field_bytes(type.size()) + field_bytes(size),
       bytes_);
@@ -76,12 +76,12 @@ void event_batch::add(const std::string& key, const message& event) {
 }
 
 bool event_batch::has_room_for(const proto::KeptCommand& command) const {
-  return bytes_.size() + command.ByteSizeLong() <= events_bytes_max;
+  return size() + command.ByteSizeLong() <= events_bytes_max;
 }
 
 void event_batch::add(const proto::KeptCommand& command) {
   auto size = command.ByteSizeLong();
-  check_size(bytes_.size() + size);
+  check_size(this->size() + size);
   (void)command.SerializeWithCachedSizesToArray(add_field(2, size, bytes_));
 }
 
@@ -95,7 +95,20 @@ void event_batch::add_topics(std::string_view saved) {
              saved.size());
 }
 
+void event_batch::add_note(const proto::KeptEvents& part) {
+  check_size(size() + part.ByteSizeLong());
+  if (!notes_)
+    notes_ = std::make_unique<std::string>();
+  (void)part.AppendToString(notes_.get());
+}
+
+void event_batch::append_notes() {
+  if (auto notes = std::move(notes_))
+    bytes_ += *notes;
+}
+
 void event_batch::clear() {
+  notes_.reset();
   bytes_.clear();
   if (bytes_.capacity() > 64u << 10) // a node may have very many partitions
     bytes_.shrink_to_fit();

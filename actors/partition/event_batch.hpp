@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,7 @@ public:
   explicit event_batch(partition_runtime& self) : self_(self) {}
 
   event_handlers& handlers() { return handlers_; }
+  const event_handlers& handlers() const { return handlers_; }
   /// Throws if the event has no handler. Inside `on_event` it may be null.
   const event_handlers::entry* handler_for(const message& event) const;
 
@@ -32,7 +34,14 @@ public:
   bool has_room_for(const proto::KeptCommand& command) const;
   void add(const proto::StreamPlace& place);
   void add_topics(std::string_view saved);
+  /// A note is a change of the runtime's own. It is logged like an event, but
+  /// an exception after it does not restart the actor.
+  void add_note(const proto::KeptEvents& part);
+  bool has_notes() const { return notes_ != nullptr; }
+  /// Ends the batch: makes the notes a part of `bytes`.
+  void append_notes();
   std::string_view bytes() const { return bytes_; }
+  /// Notes do not count.
   bool empty() const { return bytes_.empty(); }
   void clear();
 
@@ -53,12 +62,16 @@ private:
   void run(const event_handlers::entry& handler, const std::string& key,
            const message& event);
   void apply_all(const proto::KeptEvents& entry, bool is_replay);
+  std::size_t size() const {
+    return bytes_.size() + (notes_ ? notes_->size() : 0);
+  }
   void check_fields(const message& event);
 
   bool is_torn_ = false;
   partition_runtime& self_;
   event_handlers handlers_;
   std::string bytes_;
+  std::unique_ptr<std::string> notes_;
 };
 
 } // namespace troupe::replication

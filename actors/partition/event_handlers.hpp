@@ -41,6 +41,7 @@ public:
     all_.clear();
     pending_.clear();
   }
+  bool empty() const { return all_.empty(); }
 
   const entry* find(const descriptor* type) const {
     return find_if([&](auto& one) { return one.type == type; });

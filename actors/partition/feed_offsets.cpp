@@ -164,18 +164,18 @@ static constexpr std::string_view magic{"\x9d\x1f\xb6\x42\xe7\x58\x0c\xa3"
 
 std::string append_offsets(std::optional<std::string> saved,
                            const std::vector<stream_place>& offsets,
-                           std::string topics, std::string commands) {
+                           std::string topics, std::string extras) {
   bool nothing_saved = !saved;
   std::string out;
   if (saved)
     out = std::move(*saved);
-  if (offsets.empty() && topics.empty() && commands.empty()
+  if (offsets.empty() && topics.empty() && extras.empty()
       && !out.ends_with(magic))
     return out;
   proto::SavedPlaces trailer;
   trailer.set_nothing_saved(nothing_saved);
   trailer.set_topics(std::move(topics));
-  trailer.set_commands(std::move(commands));
+  trailer.set_extras(std::move(extras));
   for (auto& one : offsets)
     write(one, *trailer.add_places());
   auto from = out.size();
@@ -213,7 +213,7 @@ saved_with_offsets split_offsets(std::string_view bytes) {
   for (auto& one : trailer.places())
     out.offsets.push_back(read(one));
   out.topics = std::move(*trailer.mutable_topics());
-  out.commands = std::move(*trailer.mutable_commands());
+  out.extras = std::move(*trailer.mutable_extras());
   return out;
 }
 

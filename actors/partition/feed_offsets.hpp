@@ -83,16 +83,16 @@ stream_place read(const proto::StreamPlace& from);
 
 /// The state that a non-durable partition hands to its next owner: the
 /// unchanged result of `on_save`, followed by the offsets, the topic table and
-/// the records of `once`, if there are any.
+/// `partition_runtime::save_extras`, if there are any.
 struct saved_with_offsets {
   std::optional<std::string_view> saved; // none: there was no `on_save`
   std::vector<stream_place> offsets;
   std::string topics{};
-  std::string commands{};
+  std::string extras{};
 };
 std::string append_offsets(std::optional<std::string> saved,
                            const std::vector<stream_place>& offsets,
-                           std::string topics = {}, std::string commands = {});
+                           std::string topics = {}, std::string extras = {});
 /// The result points into `bytes`. Without a trailer, all of it is `saved`.
 saved_with_offsets split_offsets(std::string_view bytes);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/cluster/replication/checkpoint.hpp>
 
@@ -86,15 +87,13 @@ void journal::hand_over(std::string saved) {
   constexpr std::chrono::seconds patience{2};
   if (replication_.log().is_full())
     saved.clear();
-  if (saved == topics())
+  if (saved == topics() && !events.has_notes())
     return;
   auto previous = last_.index;
   bool is_first = !topics_ || topics_->index != previous;
   set_topics(std::move(saved));
   write_events(nullptr);
-  if (!topics_)
-    return;
-  topics_->index = last_.index;
+  topics_.own().index = last_.index;
   if (!is_first)
     return;
   topics_->previous = previous;
@@ -144,7 +143,8 @@ void journal::record(const std::string& key,
         "persist",
         "it was called outside the partition's handlers and hooks, so the "
         "event may be lost: send the partition a message instead");
-  check_space(key, event);
+  if (!has_space() || self_.registered()) [[unlikely]]
+    check_space(key.size() + event.ByteSizeLong());
   events.add(key, event);
   output.require(last_.index + 1);
   if (!is_loading && !is_derived) // otherwise later, in the order of a replay
@@ -158,8 +158,7 @@ bool journal::has_space() const {
 
 // Hooks have a reserve. A failed start would end in quarantine, and a failed
 // stop would keep the partition on the full disk.
-void journal::check_space(const std::string& key,
-                          const google::protobuf::Message& event) const {
+void journal::check_space(std::size_t bytes) const {
   constexpr std::size_t reserve = 4u << 10;
   bool is_in_hook =
       self_.life.state() <= life_state::starting || self_.life->is_finishing();
@@ -169,38 +168,48 @@ void journal::check_space(const std::string& key,
         node + " the partition has too little room on its disk for new events"};
   };
   if (replication_.log().is_full()
-      && (!is_in_hook
-          || events.bytes().size() + key.size() + event.ByteSizeLong()
-                 > reserve))
+      && (!is_in_hook || events.bytes().size() + bytes > reserve))
     refuse("the node of");
   if (!is_in_hook && replication_.has_full_replica(self_.key()))
     refuse("a node that keeps");
+  if (!is_in_hook && self_.registered()
+      && self_.registered()->outputs.is_full())
+    throw refusal_thrown{
+        errc::overloaded,
+        "too many of the partition's messages wait for outlets"};
 }
 
 void journal::commit() {
   if (mode_ == mode::loading) // events of an exit signal wait for the start
     return;
+  if (auto* registered = self_.registered()) [[unlikely]]
+    registered->timers.before_commit();
   write_events(self_.place());
-  if (is_snapshot_due() && self_.own_hooks().save)
+  if (is_snapshot_due() && can_snapshot())
     take_snapshot();
+  if (auto& notify = self_.plane().on_handled) [[unlikely]]
+    notify(self_);
 }
 
 void journal::write_events(const stream_place* place) {
   if (events.is_torn()) // every replay would throw too
     throw std::logic_error{"on_event has thrown, and its caller went on"};
-  // A message that has only sent output is repeated after an error response.
+  // A message that has only notes or output is repeated after an error
+  // response.
+  bool needs_entry = delay_ || events.has_notes();
   if (events.empty()
-      && (!delay_ || (place && !self_.feeds()->is_done(*place)))) {
+      && (!needs_entry || (place && !self_.feeds()->is_done(*place)))) {
     has_unwritten_places_ = has_unwritten_places_ || place;
-    if (delay_)
-      write({});
-    return;
+    if (!needs_entry)
+      return;
+    place = nullptr;
   }
   if (place) {
     proto::StreamPlace position;
     troupe::write(self_.feeds()->done(*place), position);
     events.add(position);
   }
+  events.append_notes();
   write(events.bytes());
   events.clear();
 }
@@ -218,6 +227,13 @@ bool journal::roll_back(const caf::actor_control_block* caller,
   events.clear();
   mode_ = mode::rolled_back;
   output.discard_after(last_.index, caller, request);
+  if (auto* registered = self_.registered()) {
+    registered->timers.rolled_back();
+    events.append_notes();
+    if (!events.empty())
+      write(events.bytes());
+    events.clear();
+  }
   return true;
 }
 
@@ -291,7 +307,7 @@ void journal::count_bytes(std::size_t bytes) {
   auto before = snapshots_.snapshot_bytes + snapshots_.entry_bytes;
   snapshots_.entry_bytes += bytes;
   if (auto steps = (before + bytes) >> 28;
-      steps > before >> 28 && !self_.own_hooks().save)
+      steps > before >> 28 && !can_snapshot())
     self_.report_failure("on_save",
                          "the hook is not set, and the partition has "
                              + std::to_string(steps * 256)
@@ -306,6 +322,12 @@ bool journal::is_congested() const {
 }
 
 // -- snapshots ----------------------------------------------------------------
+
+// An actor without a state has only timers, IDs and the like in its log.
+bool journal::can_snapshot() const {
+  auto& hooks = self_.own_hooks();
+  return hooks.save || (!hooks.load && events.handlers().empty());
+}
 
 bool journal::is_snapshot_due() const {
   // A snapshot drops unknown fields, so it waits for the newer program's
@@ -322,18 +344,19 @@ void journal::take_snapshot() {
   mode_ = mode::saving;
   try {
     proto::KeptState state;
-    state.set_saved(self_.hooks()->run_save());
+    if (self_.hooks()->save)
+      state.set_saved(self_.hooks()->run_save());
     state.set_number(last_.index);
     state.set_epoch(last_.epoch.value);
     if (auto* feeds = self_.feeds())
       for (auto& place : feeds->all())
         troupe::write(place, *state.add_places());
-    auto ids = self_.commands() ? self_.commands()->save() : "";
-    if (state.ByteSizeLong() > INT_MAX) // protobuf would return no bytes
+    auto extras = self_.save_extras();
+    if (state.ByteSizeLong() + extras.size() > INT_MAX) // protobuf's limit
       throw std::length_error{
           "the snapshot exceeds 2 GiB, so the event log is not compacted"};
     auto bytes =
-        std::make_shared<const std::string>(state.SerializeAsString() + ids);
+        std::make_shared<const std::string>(state.SerializeAsString() + extras);
     snapshots_ = {.snapshot_bytes = bytes->size(), .last_index = last_.index};
     output.add([this, bytes, last = last_] {
       TROUPE_ASSERT(last.index <= output.released(),
@@ -357,7 +380,7 @@ void journal::request_snapshot() {
 // The snapshot gets a new index, because the last snapshot may be the
 // unreadable part.
 void journal::replace_log() {
-  if (!self_.own_hooks().save)
+  if (!can_snapshot())
     return;
   handling_scope scope{&self_};
   write({});

@@ -58,13 +58,21 @@ public:
   }
   /// Replaces it, in the current message's entry.
   void set_topics(std::string saved);
-  /// The same in an entry of its own, at the end of a stop. The stop waits only
-  /// briefly for that entry, whose loss is a gap for subscribers.
+  /// The same in an entry of its own, at the end of a stop, together with the
+  /// last notes. The stop waits only briefly for that entry, whose loss is a
+  /// gap.
   void hand_over(std::string saved);
 
   // -- the current message ----------------------------------------------------
 
   void record(const std::string& key, const google::protobuf::Message& event);
+  void add_note(const proto::KeptEvents& part) {
+    events.add_note(part);
+    expect_entry();
+  }
+  bool is_recording() const { return mode_ == mode::recording; }
+  /// Throws `overloaded` unless the handler may add so many bytes.
+  void check_space(std::size_t bytes) const;
   /// Writes the message's entry, and a snapshot if one is due.
   void commit();
   /// Discards the message's events and output. False: it had no events.
@@ -91,7 +99,7 @@ public:
 
   /// This node's disk cannot restore the partition. This may block.
   bool is_lost() const;
-  /// Takes a snapshot now, if the actor has `on_save`.
+  /// Takes a snapshot now, if it can.
   void replace_log();
 
 private:
@@ -122,12 +130,11 @@ private:
   std::size_t backlog() const override { return backlog_; }
   void stop_following() override;
 
-  void check_space(const std::string& key,
-                   const google::protobuf::Message& event) const;
   void write_events(const stream_place* place);
   void write(std::string_view body);
   void count_bytes(std::size_t bytes);
   void write_delayed();
+  bool can_snapshot() const;
   bool is_snapshot_due() const;
   void take_snapshot();
 

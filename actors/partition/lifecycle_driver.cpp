@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <stdexcept>
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/publisher.hpp>
+#include <troupe/actors/partition/registrations.hpp>
+#include <troupe/actors/partition/state_rules.hpp>
 #include <troupe/actors/plane/slot_env.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -37,6 +40,11 @@ void lifecycle_driver::request_stop() {
             + std::max<boot_time>(self_.region().stop_deadline,
                                   plane.cfg().settings.move_step / 2);
   self_.mailbox.post({kind::stop});
+}
+
+void lifecycle_driver::request_save() {
+  cutoff_ = self_.plane().now();
+  self_.mailbox.post({kind::save});
 }
 
 void lifecycle_driver::request_preparation(log_index version, bool is_restart,
@@ -162,6 +170,8 @@ bool lifecycle_driver::control(const partition_control& message,
   auto* turns = self_.turns();
   if (message.what == kind::turns)
     return !turns || turns->run_ready();
+  if (message.what == kind::due)
+    return self_.registered()->run_due();
   auto now = self_.plane().now();
   // Even a partition that keeps running without a lease needs one to start.
   if (message.what == kind::start && !machine_.is_ending() && !lease_holds(now))
@@ -223,7 +233,10 @@ void lifecycle_driver::perform(const partition_control& message,
       self_.end_turns();
     return;
   case kind::turns:
+  case kind::due:
     return; // `control` has run them
+  case kind::save:
+    return save_at_once();
   case kind::upkeep:
     return message.task();
   case kind::kill:
@@ -264,11 +277,14 @@ void lifecycle_driver::start() {
     return leave_standby(true);
   if (journal && self_.topics())
     self_.topics()->table().load(journal->topics());
-  if (auto* hooks = self_.hooks()) {
-    if (!journal)
-      hooks->load_handed_state();
+  if (!journal && self_.hooks())
+    self_.hooks()->load_handed_state();
+  is_first(once::load);
+  if (auto* registered = self_.registered())
+    registered->loaded();
+  if (auto* hooks = self_.hooks())
     hooks->run_start();
-  }
+  check_actor();
   if (journal) // after a crash, that table would be outdated [INV-TOPIC-2]
     journal->set_topics({});
   self_.commit();
@@ -276,6 +292,20 @@ void lifecycle_driver::start() {
   check_start();
   if (!journal || journal->end_start())
     self_.report(partition_report::kind::started);
+}
+
+void lifecycle_driver::check_actor() {
+  auto* hooks = self_.hooks();
+  auto why = why_actor_is_refused(
+      self_.region(),
+      {.saves = hooks && hooks->save,
+       .loads = hooks && hooks->load,
+       .has_events = self_.journal() ? !self_.events().handlers().empty()
+                                     : hooks && hooks->has_volatile_events()});
+  if (why.empty())
+    return;
+  is_first(once::refusal);
+  throw std::logic_error{why};
 }
 
 // Until the awaited responses are there, the loaded state is still the newest.
@@ -286,6 +316,8 @@ void lifecycle_driver::check_start() {
     hooks->state = {};
     hooks->update_keys();
   }
+  if (auto* registered = self_.registered())
+    registered->resume();
 }
 
 void lifecycle_driver::response_failed() {
@@ -577,6 +609,41 @@ bool lifecycle_driver::finish_before_stop() {
   return machine_.waits.is_overdue();
 }
 
+void lifecycle_driver::save() {
+  if (auto* commands = self_.commands())
+    commands->record_ended();
+  auto* journal = self_.journal();
+  auto* registered = self_.registered();
+  // A durable actor comes here again until its last entry is committed.
+  if (registered && (!journal || is_first(once::hand_over)))
+    registered->hand_over();
+  if (journal && (self_.topics() || registered))
+    journal->hand_over(self_.topics() ? self_.topics()->save() : "");
+  else if (!journal
+           && (self_.hooks() || self_.feeds() || self_.topics()
+               || self_.commands() || registered))
+    self_.own_hooks().save_handed_state();
+}
+
+// The other hooks may use external stores, so they need the lease.
+void lifecycle_driver::save_at_once() {
+  if (!machine_.is_serving() && !machine_.is_stopping())
+    return;
+  machine_.save_at_once();
+  self_.responses.fail(self_.responses.open.take_open(), moved_first());
+  self_.mailbox.forget_awaited();
+  try {
+    handling_scope scope{&self_};
+    save();
+  } catch (...) {
+    self_.hook_failed("on_save");
+    machine_.stop_failed();
+    return self_.report(partition_report::kind::unsaved);
+  }
+  machine_.saved();
+  return_mail();
+}
+
 void lifecycle_driver::finish() {
   if (state() == life_state::draining && waits_for_snapshot())
     return;
@@ -589,14 +656,7 @@ void lifecycle_driver::finish() {
         return;
       machine_.save();
     }
-    if (auto* commands = self_.commands())
-      commands->record_ended();
-    if (self_.journal() && self_.topics())
-      self_.journal()->hand_over(self_.topics()->save());
-    else if (!self_.journal()
-             && (self_.hooks() || self_.feeds() || self_.topics()
-                 || self_.commands()))
-      self_.own_hooks().save_handed_state();
+    save();
   } catch (...) {
     if (self_.roll_back())
       throw;
@@ -688,7 +748,10 @@ void lifecycle_driver::report_end(const std::string& reason) {
   is_gone_ = true;
   plane.receiver().stopped(report.key, report.epoch,
                            self_.mailbox.take_returned());
-  if (has_failed) {
+  if (has_done(once::refusal)) {
+    report.what = partition_report::kind::refused;
+    report.why = reason;
+  } else if (has_failed) {
     plane.listener().handler_failed({self_.region().name, report.key.partition,
                                      report.epoch, "the partition", reason,
                                      true});

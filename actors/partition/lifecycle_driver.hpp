@@ -24,6 +24,8 @@ public:
 
   void request_start();
   void request_stop();
+  /// The process ends, so the actor saves its state and does nothing else.
+  void request_save();
   /// See `stop_preparation`.
   void request_preparation(log_index version, bool is_restart,
                            std::shared_ptr<void> group);
@@ -47,6 +49,10 @@ public:
 
   life_state state() const { return machine_.state(); }
   const lifecycle* operator->() const { return &machine_; }
+  /// The stored state and registrations are there.
+  bool has_loaded() const {
+    return !machine_.is_loading() || has_done(once::load);
+  }
 
   /// Applies the lifecycle's table, and the limits of a stop.
   admission admit(message_class kind, boot_time now);
@@ -81,6 +87,9 @@ public:
     mail_warning,
     last_snapshot,
     blocked_by_restart,
+    load,
+    refusal,
+    hand_over,
   };
   bool has_done(once action) const {
     return (done_once_ >> static_cast<unsigned>(action) & 1u) != 0;
@@ -103,6 +112,7 @@ private:
   void perform(const partition_control& message, caf::mailbox_element& x);
 
   void start();
+  void check_actor();
   void retry_start();
   void start_failed();
   void run_standby_task(const std::function<void()>& task);
@@ -117,6 +127,8 @@ private:
   void report_outlet_wait();
   bool waits_for_snapshot();
   void finish();
+  void save();
+  void save_at_once();
   bool finish_before_stop();
   void report_unanswered();
   void roll_back();

@@ -111,9 +111,34 @@ void mailbox_adapter::post(partition_control control,
 
 void mailbox_adapter::post_after(boot_time delay,
                                  partition_control::kind what) {
-  actor_.delayed_send(
-      &actor_, delay,
-      partition_control{.what = what, .timer_epoch = actor_.epoch()});
+  post_after(delay,
+             partition_control{.what = what, .timer_epoch = actor_.epoch()});
+}
+
+void mailbox_adapter::post_after(boot_time delay, std::function<void()> task) {
+  post_after(delay, partition_control{partition_control::kind::upkeep,
+                                      std::move(task)});
+}
+
+void mailbox_adapter::post_after(boot_time delay, partition_control control) {
+  actor_.partition::super::delayed_send(&actor_, delay, std::move(control));
+}
+
+void mailbox_adapter::post_after(boot_time delay, partition_tick tick) {
+  actor_.partition::super::delayed_send(&actor_, delay, std::move(tick));
+}
+
+void mailbox_adapter::post_to(const caf::weak_actor_ptr& actor,
+                              std::function<void()> task) {
+  if (auto alive = actor.lock())
+    partition_runtime::of(alive).mailbox.post(
+        {partition_control::kind::upkeep, std::move(task)});
+}
+
+const handler_traits* mailbox_adapter::traits_of(std::string_view type) const {
+  auto all = declared_handlers();
+  auto found = std::ranges::find(all, type, &handler_traits::type);
+  return found == all.end() ? nullptr : &*found;
 }
 
 // -- running ------------------------------------------------------------------

@@ -43,6 +43,12 @@ public:
             caf::message_priority priority = caf::message_priority::normal);
   /// The timer ends with the current epoch.
   void post_after(boot_time delay, partition_control::kind what);
+  /// The task runs in every state, and must run no user code.
+  void post_after(boot_time delay, std::function<void()> task);
+  static void post_to(const caf::weak_actor_ptr& actor,
+                      std::function<void()> task);
+  void post_after(boot_time delay, partition_control control);
+  void post_after(boot_time delay, partition_tick tick);
 
   // -- running ----------------------------------------------------------------
 
@@ -66,8 +72,14 @@ public:
   std::span<const handler_traits> declared_handlers() const {
     return actor_.declared_handlers();
   }
+  /// Null if the actor declares no handler for this type.
+  const handler_traits* traits_of(std::string_view type) const;
   /// A shortcut to the behavior, for messages that CAF does not interpret.
   caf::invoke_message_result dispatch_routed(caf::mailbox_element& x);
+  /// For the runtime, which keeps no promise beyond the actor's end.
+  caf::response_promise make_promise() {
+    return actor_.partition::super::make_response_promise();
+  }
   caf::error handle_exception(std::exception_ptr thrown) {
     return actor_.call_handler(actor_.exception_handler_, &actor_, thrown);
   }

@@ -9,6 +9,7 @@
 #include <caf/system_messages.hpp>
 
 #include <troupe/actors/partition/handler_watch.hpp>
+#include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
@@ -188,6 +189,34 @@ void message_runner::refuse(caf::error why) {
   run();
 }
 
+void message_runner::run_nested(partition_runtime& self,
+                                caf::mailbox_element_ptr message,
+                                bool is_caused) {
+  message_runner runner{self, *message, self.plane().now()};
+  runner.is_caused_ = is_caused;
+  if (runner.run_nested() == result::skipped)
+    self.mailbox.keep_skipped(std::move(message));
+}
+
+void message_runner::run_nested(partition_runtime& self,
+                                caf::mailbox_element& message,
+                                const std::function<void()>& handler) {
+  message_runner runner{self, message, self.plane().now()};
+  runner.handler_ = &handler;
+  runner.run_nested();
+}
+
+auto message_runner::run_nested() -> result {
+  auto* outer = self_.actor().current_mailbox_element();
+  auto restore = caf::detail::make_scope_guard(
+      [&] { self_.actor().current_mailbox_element(outer); });
+  is_nested_ = true;
+  auto outcome = run();
+  if (!handling_now()) // otherwise the outer message is a handler's
+    self_.after_message();
+  return outcome;
+}
+
 // With `conflict`, the node aborts a start that lacks events.
 static const caf::error* forced_exit_in(const caf::type_erased_tuple& content) {
   if (content.size() != 1 || !content.match_element<caf::exit_msg>(0))
@@ -254,9 +283,14 @@ auto message_runner::run_direct() -> result {
       feeds->current = nullptr;
   });
   auto outcome = result::consumed;
+  scope_->request.is_caused = is_caused_;
+  auto proxy = self_.registered() ? end_registration() : nullptr;
   try {
-    if (content.match_elements<partition_tick>() && !mailbox.is_awaiting()
-        && !mailbox.has_quit()) {
+    if (handler_) {
+      self_.actor().current_mailbox_element(&message_);
+      (*handler_)();
+    } else if (content.match_elements<partition_tick>()
+               && !mailbox.is_awaiting() && !mailbox.has_quit()) {
       self_.actor().current_mailbox_element(&message_);
       content.get_as<partition_tick>(0).run();
     } else {
@@ -273,6 +307,20 @@ auto message_runner::run_direct() -> result {
     self_.life.response_failed();
   }
   return outcome;
+}
+
+// A `down_msg` ends its monitor, and an `unsubscribed` its watch.
+caf::strong_actor_ptr message_runner::end_registration() {
+  auto& content = message_.content();
+  if (is_nested_ || self_.mailbox.is_awaiting())
+    return nullptr;
+  if (content.match_elements<caf::down_msg>())
+    return self_.registered()->monitors.forget(
+        content.get_as<caf::down_msg>(0).source);
+  if (content.match_elements<std::string, unsubscribed>())
+    self_.registered()->subscriptions.watch_ended(
+        content.get_as<unsubscribed>(1), content.get_as<std::string>(0));
+  return nullptr;
 }
 
 // The exception may also have broken the promises of earlier requests.
@@ -292,7 +340,7 @@ auto message_runner::run_direct() -> result {
   if (has_acted && retry_after(code_of(error)))
     error = after_acting(error);
   if (id_.is_request()) {
-    if (auto promise = self_.actor().make_response_promise(); promise.pending())
+    if (auto promise = self_.mailbox.make_promise(); promise.pending())
       promise.deliver(error);
     else
       self_.responses.mark_broken(caller_, id_);
@@ -316,6 +364,7 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   scope_->credit = &credit;
   scope_->request.caller = caller_;
   scope_->request.id = id_;
+  scope_->request.is_caused = true;
   if (extra) {
     scope_->request.limit = extra->limit;
     if (extra->chain) [[unlikely]]

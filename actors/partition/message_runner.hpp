@@ -26,11 +26,20 @@ public:
   result run(boot_time task_time = {});
   /// Answers a routed message without running it.
   void refuse(caf::error why);
+  /// Runs a message that has not come through the mailbox, inside the current
+  /// one. `is_caused` is as in `request_context`.
+  static void run_nested(partition_runtime& self,
+                         caf::mailbox_element_ptr message, bool is_caused);
+  /// The same with this function in place of the actor's behavior.
+  static void run_nested(partition_runtime& self, caf::mailbox_element& message,
+                         const std::function<void()>& handler);
 
 private:
   message_class classify();
   result defer();
+  result run_nested();
   result run_direct();
+  caf::strong_actor_ptr end_registration();
   result run_routed();
   result run_handler(const message_extra* extra);
   result run_timed(const message_extra& extra);
@@ -47,7 +56,7 @@ private:
   bool has_promise() const { return message_.stages.size() < 2; }
   template <class T>
   void respond(T&& value) {
-    self_.actor().make_response_promise().deliver(std::forward<T>(value));
+    self_.mailbox.make_promise().deliver(std::forward<T>(value));
   }
 
   partition_runtime& self_;
@@ -56,6 +65,9 @@ private:
   boot_time task_time_{0};
   caf::error refusal_;
   request_scope* scope_ = nullptr;
+  const std::function<void()>* handler_ = nullptr;
+  bool is_nested_ = false;
+  bool is_caused_ = false;
   // A promise takes these two out of the message.
   caf::message_id id_;
   responder::caller_id caller_ = nullptr;

@@ -2,9 +2,19 @@
 
 #include <stdexcept>
 
+#include <caf/actor_proxy.hpp>
+#include <caf/make_actor.hpp>
+
+#include <troupe/actors/partition/commit_relay.hpp>
 #include <troupe/actors/partition/message_runner.hpp>
+#include <troupe/actors/partition/registrations.hpp>
+#include <troupe/actors/payload/packed_state.hpp>
 #include <troupe/actors/payload/type_name.hpp>
+#include <troupe/actors/plain_actor.hpp>
+#include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/router/region.hpp>
+#include <troupe/actors/subscriber/delivery_element.hpp>
+#include <troupe/cluster/map/unknown_field.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -19,6 +29,15 @@ caf::result<caf::message> no_handler(caf::scheduled_actor* self,
                                      caf::message_view& x) {
   auto& content = x.content();
   auto& region = runtime_of(self).region();
+  if (dynamic_cast<topics::delivery_element*>(&x)) {
+    bool has_key = content.size() > 1;
+    runtime_of(self).plane().refusals().drop_unaccepted(
+        {region.name, runtime_of(self).key().partition,
+         has_key ? content.get_as<std::string>(0).substr(0, key_shown_max) : "",
+         errc::unknown_type,
+         type_name_of(self->home_system(), content, has_key ? 1 : 0)});
+    return caf::delegated<caf::message>{};
+  }
   auto error =
       region.api && content.size() > 1 && content.match_element<std::string>(0)
           ? make_error(errc::unknown_type,
@@ -59,15 +78,16 @@ void restore_after_exception(
   slot = restoring{std::move(slot), &slot};
 }
 
-void schedule_tick(partition* self, std::chrono::nanoseconds period,
-                   const partition_hooks::timer& callback) {
-  self->delayed_send(self, period, partition_tick{[=] {
-                       if (!*callback)
-                         return;
-                       schedule_tick(self, period, callback); // it may throw
-                       (*callback)();
-                     }});
-}
+/// CAF's promise needs a local actor, but only reads its scheduler context.
+class promise_anchor final : public caf::local_actor {
+public:
+  using local_actor::local_actor;
+
+  using abstract_actor::enqueue;
+  void enqueue(caf::mailbox_element_ptr, caf::execution_unit*) override {}
+  void launch(caf::execution_unit*, bool, bool) override {}
+  void on_destroy() override {}
+};
 
 } // namespace
 
@@ -126,11 +146,13 @@ void partition::every(std::chrono::nanoseconds period,
                       std::function<void()> f) {
   if (period.count() <= 0)
     throw std::invalid_argument{"the period of a timer must be positive"};
-  schedule_tick(this, period, partition_hooks::make_timer(std::move(f)));
+  auto& self = runtime_of(this);
+  self.own_registrations().periods.add(
+      period, std::move(f), self.hooks() && self.hooks()->is_in_start());
 }
 
 void partition::on_start(std::function<void(troupe::epoch)> hook) {
-  runtime_of(this).own_hooks().set_start(std::move(hook));
+  runtime_of(this).own_hooks().start = std::move(hook);
 }
 
 void partition::on_pause(std::function<void()> hook) {
@@ -146,7 +168,20 @@ void partition::before_stop(std::function<void()> hook) {
 }
 
 void partition::on_save(std::function<std::string()> hook) {
-  runtime_of(this).own_hooks().save = std::move(hook);
+  auto& hooks = runtime_of(this).own_hooks();
+  hooks.save = std::move(hook);
+  hooks.state_type = nullptr;
+}
+
+void partition::save_as_message(google::protobuf::Message& state) {
+  save_as(state, [&state] { return pack_state(state); });
+  on_load([&state](std::string_view bytes) { unpack_state(bytes, state); });
+}
+
+void partition::save_as(const google::protobuf::Message& prototype,
+                        std::function<std::string()> hook) {
+  on_save(std::move(hook));
+  runtime_of(this).own_hooks().state_type = &prototype;
 }
 
 void partition::on_load(std::function<void(std::string_view)> hook) {
@@ -165,6 +200,12 @@ void partition::add_event_handler(
 
 void partition::persist(const std::string& key,
                         const google::protobuf::Message& event) {
+  // A later release would replay the event with another result.
+  if (auto unknown = unknown_field(event); !unknown.empty()) [[unlikely]]
+    throw refusal_thrown{errc::conflict,
+                         "the event has " + unknown
+                             + " that this release does not know: repeat the "
+                               "message when all nodes are upgraded"};
   if (auto* journal = runtime_of(this).journal())
     journal->record(key, event);
   else
@@ -182,6 +223,51 @@ void partition::add_command_type(const google::protobuf::Descriptor* type,
 
 void partition::when_kept(std::function<void()> f) {
   runtime_of(this).own_hooks().call_after_commit(std::move(f));
+}
+
+// Routers, outlets and proxies wait for the commit by themselves.
+caf::strong_actor_ptr partition::relay_to(caf::abstract_actor* receiver) {
+  if (!receiver || receiver == this || !runtime_of(this).buffers_output()
+      || !(dynamic_cast<caf::local_actor*>(receiver)
+           || dynamic_cast<caf::actor_proxy*>(receiver)))
+    return nullptr;
+  return make_plain_actor<commit_relay>(
+      home_system(), caf::strong_actor_ptr{ctrl()},
+      caf::strong_actor_ptr{receiver->ctrl()});
+}
+
+bool partition::is_reminder(const caf::abstract_actor* receiver) const {
+  auto* scope = request_scope::current();
+  return receiver == this && scope && scope->request.is_caused;
+}
+
+void partition::remind(caf::actor_clock::time_point at,
+                       caf::mailbox_element_ptr message) {
+  runtime_of(this).own_registrations().reminders.add(at, std::move(message));
+}
+
+void partition::add_monitor(const caf::strong_actor_ptr& whom,
+                            caf::message_priority priority) {
+  if (whom)
+    runtime_of(this).own_registrations().monitors.add(whom, priority);
+}
+
+void partition::demonitor(const caf::actor_addr& whom) {
+  super::demonitor(whom);
+  if (auto* registered = runtime_of(this).registered())
+    registered->monitors.forget(whom);
+}
+
+// Otherwise a promise in a member would keep the ended actor, its state and the
+// caller alive forever. The response to a direct request needs the actor.
+caf::strong_actor_ptr partition::detach_promise() {
+  auto* owed = voucher::in(*current_mailbox_element());
+  if (!owed || voucher::is_direct(*owed) || voucher::issuer(*owed) != ctrl())
+    return ctrl();
+  voucher::weaken(*owed);
+  caf::actor_config config;
+  return caf::make_actor<promise_anchor, caf::strong_actor_ptr>(
+      caf::invalid_actor_id, node(), &home_system(), config);
 }
 
 void partition::protect_handler(default_handler caf::scheduled_actor::*member) {

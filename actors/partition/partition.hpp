@@ -34,8 +34,9 @@ class region;
 /// One node runs the partition at a time. Before a move, the actor drains its
 /// mailbox, responds to its open requests, saves its state and quits. The next
 /// owner loads that state, and gets the messages that did not begin within
-/// `stop_deadline`. After a crash or a `quit`, the next owner starts empty, or
-/// from all committed events if the region is durable.
+/// `stop_deadline`. Timers, subscriptions and monitors move with the state.
+/// After a crash or a `quit`, the next owner starts empty, or from all
+/// committed events if the region is durable.
 ///
 /// An exception in a handler becomes the error `handler_failed` for its caller,
 /// and the handler's earlier changes remain. In a response handler it breaks
@@ -72,8 +73,8 @@ public:
   /// Throws if there is none of that name.
   troupe::region region(const std::string& name) const;
 
-  /// Calls `f` like a handler after each `period`, while this actor owns the
-  /// partition. Call it in the actor's function or in `on_start`.
+  /// Calls `f` like a handler after each `period`. Call it in the actor's
+  /// function or in `on_start`. The next owner's call continues the phase.
   void every(std::chrono::nanoseconds period, std::function<void()> f);
 
   // -- hooks ------------------------------------------------------------------
@@ -98,21 +99,21 @@ public:
   /// Responses to its requests are awaited for the rest of `stop_deadline`;
   /// routed messages and timers wait meanwhile. For exceptions, see `on_save`.
   void before_stop(std::function<void()> hook);
-  /// Returns the state for the next owner, which otherwise starts empty. The
-  /// partition stays if the state exceeds 1 GiB, or if its transfer (4 MiB per
-  /// round trip) exceeds `stop_deadline` plus `move_step`. If the hook throws,
-  /// it is retried each second until the move is rolled back; then `on_start`
-  /// runs again with a new epoch. In a durable region the hook instead runs
-  /// from time to time between messages, and its snapshot replaces the events.
+  /// Returns the state for the next owner. The partition stays if the state
+  /// exceeds 1 GiB, or if its transfer (4 MiB per round trip) exceeds
+  /// `stop_deadline` plus `move_step`. If the hook throws, it is retried each
+  /// second until the move is rolled back; then `on_start` runs again with a
+  /// new epoch. In a durable region the hook instead runs from time to time
+  /// between messages, and its snapshot replaces the events.
   void on_save(std::function<std::string()> hook);
   /// Gets the saved state, if there is one. If it throws, the start fails, and
   /// the next start gets the same state.
   void on_load(std::function<void(std::string_view)> hook);
 
   /// Gets this partition's share of the keys in `region::set_keys`, for work
-  /// that exists without messages. It gets all keys before the first message
-  /// and after a rollback, and otherwise the changes. If it throws, it is
-  /// retried after a second while messages continue; an exception after
+  /// that exists without messages. Once there is a list, it gets all keys at
+  /// the start and after a rollback, and otherwise the changes. If it throws,
+  /// it is retried after a second while messages continue; an exception after
   /// `persist` ends the actor.
   void on_keys(std::function<void(const key_changes&)> hook);
 
@@ -142,12 +143,12 @@ public:
         });
   }
   /// Applies the event through `on_event`, records it, and returns at once.
-  /// Later responses, and messages to routers and other nodes, wait for its
-  /// commit. The events of one message commit together: an exception after
-  /// `persist` restarts the actor from its log. A full disk makes it throw
-  /// `overloaded`. An event from `on_event` is applied after that call, and an
-  /// event before `on_start` after the stored events. It throws in `on_save`.
-  /// Only this actor's handlers and hooks may call it.
+  /// Later responses and messages wait for its commit. The events of one
+  /// message commit together: an exception after `persist` restarts the actor
+  /// from its log. A full disk makes it throw `overloaded`, and a field that
+  /// this program does not know `conflict`. An event from `on_event` is applied
+  /// after that call, and an event before `on_start` after the stored events.
+  /// It throws in `on_save`. Only this actor's handlers and hooks may call it.
   void persist(const std::string& key, const google::protobuf::Message& event);
   /// Deduplicates messages of one protobuf type by key and `id(const
   /// Message&)`, for `period` after their reply. A duplicate waits for the
@@ -174,6 +175,76 @@ public:
   /// durable partition does so before it moves, except for a callback that
   /// another callback registers when nothing else delays the move.
   void when_kept(std::function<void()> f);
+
+  // -- as in CAF, but a message to a local actor waits for the commit ---------
+
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Dest = caf::actor, class... Ts>
+  void send(const Dest& to, Ts&&... xs) {
+    super::send<P>(after_commit(to), std::forward<Ts>(xs)...);
+  }
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Dest = caf::actor, class... Ts>
+  void anon_send(const Dest& to, Ts&&... xs) {
+    super::anon_send<P>(after_commit(to), std::forward<Ts>(xs)...);
+  }
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Dest = caf::actor, class Timeout, class... Ts>
+  auto request(const Dest& to, const Timeout& timeout, Ts&&... xs) {
+    return super::request<P>(after_commit(to), timeout,
+                             std::forward<Ts>(xs)...);
+  }
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Dest = caf::actor, class... Ts>
+  auto delegate(const Dest& to, Ts&&... xs) {
+    return super::delegate<P>(after_commit(to), std::forward<Ts>(xs)...);
+  }
+  /// A message to this actor itself ends with the actor. If a request has
+  /// caused it, it then becomes a dead letter. A typed partition has
+  /// `set_timer`.
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Dest = caf::actor, class... Ts>
+  void scheduled_send(const Dest& to, caf::actor_clock::time_point at,
+                      Ts&&... xs) {
+    if constexpr (std::is_same_v<Dest, caf::group>)
+      super::scheduled_send(to, at, std::forward<Ts>(xs)...);
+    else if (is_reminder(caf::actor_cast<caf::abstract_actor*>(to)))
+      remind(at, caf::make_mailbox_element(ctrl(), caf::make_message_id(P), {},
+                                           std::forward<Ts>(xs)...));
+    else
+      super::scheduled_send<P>(after_commit(to), at, std::forward<Ts>(xs)...);
+  }
+  template <caf::message_priority P = caf::message_priority::normal, class Rep,
+            class Period, class Dest = caf::actor, class... Ts>
+  void delayed_send(const Dest& to, std::chrono::duration<Rep, Period> delay,
+                    Ts&&... xs) {
+    scheduled_send<P>(to, clock().now() + delay, std::forward<Ts>(xs)...);
+  }
+
+  // -- as in CAF, but for an actor that moves ---------------------------------
+
+  /// The monitor of a proxy, or of the current message's sender, moves with the
+  /// partition, and a second one replaces it. Any other ends with this actor.
+  template <caf::message_priority P = caf::message_priority::normal,
+            class Handle = caf::actor>
+  void monitor(const Handle& whom) {
+    add_monitor(caf::actor_cast<caf::strong_actor_ptr>(whom), P);
+  }
+  void demonitor(const caf::actor_addr& whom);
+  void demonitor(const caf::actor& whom) { demonitor(whom.address()); }
+
+  /// A member may still hold the promise when the actor ends.
+  template <class... Ts>
+  typename caf::detail::make_response_promise_helper<Ts...>::type
+  make_response_promise() {
+    auto* message = current_mailbox_element();
+    if (!message || message->mid.is_answered())
+      return {};
+    return {detach_promise(), *message};
+  }
+  caf::response_promise make_response_promise() {
+    return make_response_promise<caf::response_promise>();
+  }
 
   // -- as in CAF, but these stay set if they throw ----------------------------
 
@@ -208,8 +279,44 @@ public:
   bool cleanup(caf::error&& reason, caf::execution_unit* host) override;
   const char* name() const override { return "troupe.partition"; }
 
+protected:
+  /// Registers `on_save` and `on_load` for a message that outlives both.
+  void save_as_message(google::protobuf::Message& state);
+  /// `on_save` for a hook that encodes a message of this type.
+  void save_as(const google::protobuf::Message& prototype,
+               std::function<std::string()> hook);
+
 private:
   friend class mailbox_adapter;
+
+  template <class Dest>
+  static constexpr bool is_handle =
+      std::is_same_v<
+          Dest,
+          caf::
+              actor> || std::is_same_v<Dest, caf::strong_actor_ptr> || requires {
+    typename Dest::behavior_type;
+  };
+  // The receiver, or a relay to it. A copy of a handle would cost each message
+  // a contended counter, so the caller provides the room.
+  template <class Dest>
+  const Dest&
+  after_commit(const Dest& to,
+               std::optional<Dest>&& room = {}) requires is_handle<Dest> {
+    auto relay = relay_to(caf::actor_cast<caf::abstract_actor*>(to));
+    return relay ? room.emplace(caf::actor_cast<Dest>(std::move(relay))) : to;
+  }
+  template <class Dest>
+  static const Dest& after_commit(const Dest& to) requires(!is_handle<Dest>) {
+    return to;
+  }
+  caf::strong_actor_ptr relay_to(caf::abstract_actor* receiver);
+  bool is_reminder(const caf::abstract_actor* receiver) const;
+  void remind(caf::actor_clock::time_point at,
+              caf::mailbox_element_ptr message);
+  void add_monitor(const caf::strong_actor_ptr& whom,
+                   caf::message_priority priority);
+  caf::strong_actor_ptr detach_promise();
 
   virtual std::span<const handler_traits> declared_handlers() const {
     return {};

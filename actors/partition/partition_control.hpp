@@ -27,11 +27,13 @@ struct partition_control {
     fence,
     callback,
     turn_tick,
-    // This one runs when a routed message could.
+    // These run when a routed message could.
     turns,
+    due, // timers or publications
     // These run in every state.
     upkeep, // its task runs no user code
     kill,
+    save, // the process ends without the map's consent
     lease_extended,
     work_done,   // the last request or commit that a stop has waited for
     round_ended, // follows the mail that a stop lets run

@@ -5,22 +5,15 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/publisher.hpp>
+#include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/partition/state_parts.hpp>
 #include <troupe/actors/protobuf/protobuf_log.hpp>
 #include <troupe/cluster/node/state_transfer.hpp>
 
 namespace troupe {
 
-namespace {
-
-// The timers of the `on_start` that this thread is running.
-thread_local constinit std::vector<partition_hooks::timer>* timers_of_start =
-    nullptr;
-
-} // namespace
-
 void partition_hooks::clear() {
-  start_ = {};
+  start = {};
   pause = {};
   stop = {};
   save = {};
@@ -31,31 +24,14 @@ void partition_hooks::clear() {
 
 // -- on_start -----------------------------------------------------------------
 
-void partition_hooks::set_start(std::function<void(epoch)> hook) {
-  start_ = [hook = std::move(hook),
-            timers = std::vector<timer>{}](epoch at) mutable {
-    for (auto& earlier : std::exchange(timers, {}))
-      *earlier = nullptr;
-    struct scope {
-      ~scope() { timers_of_start = nullptr; }
-    } collecting;
-    timers_of_start = &timers;
-    if (hook)
-      hook(at);
-  };
-}
-
-auto partition_hooks::make_timer(std::function<void()> callback) -> timer {
-  auto shared = std::make_shared<std::function<void()>>(std::move(callback));
-  if (timers_of_start)
-    timers_of_start->push_back(shared);
-  return shared;
-}
-
 void partition_hooks::run_start() {
+  if (!start)
+    return;
+  if (auto* registered = self_.registered())
+    registered->periods.restart();
   auto running_hook = user_hook("on_start");
-  if (start_)
-    self_.without_quit("on_start", [&] { start_(self_.epoch()); });
+  replication::raised running{is_in_start_};
+  self_.without_quit("on_start", [&] { start(self_.epoch()); });
 }
 
 // -- on_pause -----------------------------------------------------------------
@@ -126,15 +102,16 @@ void partition_hooks::load_handed_state() {
   bool is_lost = !parts.saved || (!load && !parts.saved->empty());
   for (auto& place : parts.offsets)
     self_.own_feeds().done(place, is_lost);
-  auto load_commands = [&](proto::KeptState& part) {
-    for (auto& command : part.commands())
-      self_.own_commands().load(command);
+  bool is_replayed = is_lost && !parts.offsets.empty(); // so they run again
+  auto load_extras = [&](proto::KeptState& part) {
+    if (!is_replayed)
+      for (auto& command : part.commands())
+        self_.own_commands().load(command);
+    self_.load_registrations(part);
   };
-  if (is_lost && !parts.offsets.empty()) // a replay must run them again
-    parts.commands.clear();
   if (!replication::read_in_parts(
-          parts.commands, [](auto) {}, load_commands))
-    throw std::runtime_error{"the saved IDs of once are malformed"};
+          parts.extras, [](auto) {}, load_extras))
+    throw std::runtime_error{"the saved timers or IDs of once are malformed"};
   if (parts.saved)
     run_load(*parts.saved);
   // Subscribers must not continue without a gap if the state is lost.
@@ -146,8 +123,8 @@ void partition_hooks::save_handed_state() {
   auto* feeds = self_.feeds();
   auto saved = save ? std::optional{run_save()} : std::nullopt;
   auto topics = self_.topics() ? self_.topics()->save() : "";
-  auto commands = self_.commands() ? self_.commands()->save() : "";
-  if (!saved && !feeds && topics.empty() && commands.empty())
+  auto extras = self_.save_extras();
+  if (!saved && !feeds && topics.empty() && extras.empty())
     return;
   if (saved && saved->size() > state_receiver::bytes_max)
     self_.report_failure("on_save", "a state of more than 1 GiB cannot move to "
@@ -155,7 +132,7 @@ void partition_hooks::save_handed_state() {
   state = {true, std::make_shared<const std::string>(append_offsets(
                      std::move(saved),
                      feeds ? feeds->all() : std::vector<stream_place>{},
-                     std::move(topics), std::move(commands)))};
+                     std::move(topics), std::move(extras)))};
 }
 
 replication::event_batch& partition_hooks::volatile_events() {
@@ -184,6 +161,8 @@ void partition_hooks::update_keys() {
   auto* region = self_.plane().find(self_.region().name);
   auto current = region->keys.listen(self_.key().partition, region->partitions,
                                      caf::weak_actor_ptr{self_.address()});
+  if (!current)
+    return;
   auto changes = changes_of(*keys_->known, *current);
   if (keys_->needs_all)
     changes.added = *current;
@@ -201,8 +180,8 @@ void partition_hooks::update_keys() {
       throw;
     self_.hook_failed("on_keys");
     if (!std::exchange(keys_->has_retry_timer, true))
-      self_.actor().delayed_send(
-          &self_.actor(), std::chrono::seconds{1},
+      self_.mailbox.post_after(
+          std::chrono::seconds{1},
           partition_control{partition_control::kind::keys,
                             [this] { keys_->has_retry_timer = false; }});
   }

@@ -20,6 +20,7 @@ public:
   explicit partition_hooks(partition_runtime& self) : self_(self) {}
   void clear();
 
+  std::function<void(epoch)> start;
   std::function<void()> pause;
   std::function<void()> stop;
   std::function<std::string()> save;
@@ -28,20 +29,23 @@ public:
   partition_state state;
   bool traps_exits = false;
 
-  void set_start(std::function<void(epoch)> hook);
+  /// The message that `save` encodes, if that is known.
+  const google::protobuf::Message* state_type = nullptr;
+
   void run_start();
-  /// A timer that `on_start` makes is emptied when that hook runs again.
-  using timer = std::shared_ptr<std::function<void()>>;
-  static timer make_timer(std::function<void()> callback);
+  bool is_in_start() const { return is_in_start_; }
 
   void run_pause();
   void run_load(std::string_view saved);
   std::string run_save();
   /// In a region that is not durable, `state` includes the feed positions, the
-  /// topic table and the records of `once`.
+  /// topic table, the records of `once` and the registrations.
   void load_handed_state();
   void save_handed_state();
   replication::event_batch& volatile_events();
+  bool has_volatile_events() const {
+    return events_ && !events_->handlers().empty();
+  }
 
   void set_keys(std::function<void(const key_changes&)> hook);
   void update_keys();
@@ -59,10 +63,10 @@ private:
     bool has_retry_timer = false;
   };
 
+  bool is_in_start_ = false;
   bool is_in_callback_ = false;
   std::uint32_t callbacks_ = 0; // that have not run yet
   partition_runtime& self_;
-  std::function<void(epoch)> start_;
   std::unique_ptr<key_listener> keys_;
   std::unique_ptr<replication::event_batch> events_;
 };

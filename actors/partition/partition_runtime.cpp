@@ -6,6 +6,7 @@
 #include <caf/actor_system.hpp>
 
 #include <troupe/actors/partition/publisher.hpp>
+#include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/plane/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -55,6 +56,32 @@ commands& partition_runtime::own_commands() {
   return *commands();
 }
 
+registrations& partition_runtime::own_registrations() {
+  if (!registered_) {
+    registered_ = std::make_unique<registrations>(*this);
+    if (life.state() == life_state::running)
+      registered_->resume();
+  }
+  return *registered_;
+}
+
+std::string partition_runtime::save_extras() const {
+  auto out = commands() ? commands()->save() : "";
+  if (registered_)
+    registered_->save(out);
+  return out;
+}
+
+void partition_runtime::load_registrations(const proto::KeptState& part) {
+  if (part.timers_size() + part.records_size() > 0)
+    own_registrations().load(part);
+}
+
+void partition_runtime::load_registrations(const proto::KeptEvents& part) {
+  if (part.timers_size() + part.records_size() > 0)
+    own_registrations().load(part);
+}
+
 turn_driver& partition_runtime::own_turns() {
   if (!turns_)
     turns_ = std::make_unique<turn_driver>(*this);
@@ -89,12 +116,16 @@ void partition_runtime::forget_hooks() {
     journal_->forget_hooks();
   if (auto* open = commands())
     open->clear();
+  if (registered_)
+    registered_->end();
   topics_.reset();
 }
 
 TROUPE_IN_PLACE void partition_runtime::after_message() {
   if (auto* open = commands())
     open->record_ended();
+  if (registered_) [[unlikely]]
+    registered_->after_message();
   if (topics_) [[unlikely]]
     topics_->after_message();
 }
@@ -210,6 +241,25 @@ void partition_runtime::deliver_local(caf::mailbox_element_ptr element,
     local_payload.fetch_add(payload, std::memory_order_relaxed);
   }
   mailbox.enqueue_routed(std::move(element), context);
+}
+
+// A constructor is no handler either.
+void partition_runtime::submit(subscription_request&& request) {
+  request.actor = nullptr; // the mailbox must not keep its own actor alive
+  if (handling_now() == this)
+    return own_registrations().subscriptions.submit(request);
+  mailbox.post(
+      {partition_control::kind::upkeep, [this, request = std::move(request)] {
+         if (!life->is_ending())
+           own_registrations().subscriptions.submit(request);
+       }});
+}
+
+bool partition_runtime::keep_output(std::string_view outlet,
+                                    const caf::type_erased_tuple& content) {
+  return journal_ && journal_->is_recording()
+         && plane().level() >= map_level_registrations
+         && own_registrations().outputs.add(outlet, content);
 }
 
 void partition_runtime::lease_extended() {

@@ -19,6 +19,7 @@
 namespace troupe {
 
 class publisher;
+class registrations;
 
 /// The feeds of a partition, and the feed message that it is handling.
 struct feed_progress : feed_offsets {
@@ -40,6 +41,9 @@ public:
   }
   static partition_runtime& of(const caf::actor& actor) {
     return of(*caf::actor_cast<partition*>(actor));
+  }
+  static partition_runtime& of(const caf::strong_actor_ptr& actor) {
+    return static_cast<partition_runtime&>(partition_endpoint::of(actor));
   }
 
   // -- parts ------------------------------------------------------------------
@@ -71,6 +75,14 @@ public:
     return commands_.load(std::memory_order_acquire);
   }
   troupe::commands& own_commands();
+  /// Null unless it has timers, subscriptions or the like.
+  registrations* registered() const { return registered_.get(); }
+  registrations& own_registrations();
+  /// The records of `once` and the registrations, as a KeptState.
+  std::string save_extras() const;
+  /// Takes the registrations of a KeptState or a KeptEvents.
+  void load_registrations(const proto::KeptState& part);
+  void load_registrations(const proto::KeptEvents& part);
   /// Null unless its handlers have waited or been slow lately.
   turn_driver* turns() const { return turns_.get(); }
   turn_driver& own_turns();
@@ -154,6 +166,7 @@ public:
   void keys_changed() override {
     mailbox.post({partition_control::kind::keys});
   }
+  void submit(subscription_request&& request) override;
   ledger::list<ledger::tally> take_tallies() override {
     return responses.open.take_tallies();
   }
@@ -196,6 +209,8 @@ public:
   std::shared_ptr<void> pause_feeds() override {
     return feeds() ? feeds()->brake() : nullptr;
   }
+  bool keep_output(std::string_view outlet,
+                   const caf::type_erased_tuple& content) override;
 
 private:
   [[noreturn]] void throw_for_quit(const char* hook) const;
@@ -206,6 +221,7 @@ private:
   std::atomic<feed_progress*> feeds_{nullptr}; // owned; any thread reads it
   std::atomic<troupe::commands*> commands_{nullptr}; // likewise
   std::unique_ptr<turn_driver> turns_;
+  std::unique_ptr<registrations> registered_;
 };
 
 } // namespace troupe

@@ -14,9 +14,7 @@ class caf::stateful_actor<State, troupe::partition> : public troupe::partition {
 public:
   stateful_actor(actor_config& cfg, troupe::partition_context context)
       : partition(cfg, std::move(context)) {
-    on_save([this] { return troupe::pack_state(state); });
-    on_load(
-        [this](std::string_view bytes) { troupe::unpack_state(bytes, state); });
+    save_as_message(state);
   }
 
   /// Handles may keep the object alive, so its memory is released here.

@@ -6,6 +6,7 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/scratch_bytes.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
+#include <troupe/cluster/topic/partition_hubs.hpp>
 
 namespace troupe {
 
@@ -34,6 +35,12 @@ publisher::publisher(partition_runtime& self)
             return plane.addresses().is_gone(node);
           },
           limits_for(self.plane())) {
+  table_.is_absent = [&plane = self.plane()](node_start hub) {
+    auto key = topics::partition_of_hub(hub.node);
+    region_plane* region = nullptr;
+    return key && plane.regions().find_slot(*key, &region) && !region->deleted
+           && !region->running_epoch(key->partition);
+  };
 }
 
 publisher::~publisher() {
@@ -47,7 +54,7 @@ topics::topic_table& publisher::table() {
 }
 
 void publisher::handle(const std::string& request) {
-  table().handle(polls_.add(self_.actor().make_response_promise()), request);
+  table().handle(polls_.add(self_.mailbox.make_promise()), request);
 }
 
 std::string publisher::save() const {
@@ -129,8 +136,7 @@ void publisher::after_message() {
           !table_.is_idle());
   post_changes();
   if (!table_.is_idle() && !std::exchange(has_tick_, true))
-    self_.actor().delayed_send(&self_.actor(), topic_tick,
-                               partition_tick{[this] { tick(); }});
+    self_.mailbox.post_after(topic_tick, partition_tick{[this] { tick(); }});
 }
 
 // Each change is a message of its own, like any other cause of events.

@@ -20,6 +20,7 @@ void recovery::replay(proto::KeptEvents& entry) {
     remember(entry.command());
   if (entry.has_topics())
     topics_ = std::move(*entry.mutable_topics());
+  self_.load_registrations(entry);
   self_.events().replay(entry);
   if (entry.has_place())
     self_.own_feeds().done(read(entry.place()));
@@ -37,6 +38,11 @@ void recovery::load(const partition_state& stored) {
       sizes_.snapshot_bytes += command.ByteSizeLong();
       remember(command);
     }
+    for (auto& timer : part.timers())
+      sizes_.snapshot_bytes += timer.ByteSizeLong();
+    for (auto& record : part.records())
+      sizes_.snapshot_bytes += record.ByteSizeLong();
+    self_.load_registrations(part);
     for (auto& place : part.places())
       self_.own_feeds().done(read(place));
     for (auto& entry : *part.mutable_events())

@@ -59,12 +59,6 @@ turn_driver::~turn_driver() {
     release(handler);
 }
 
-const handler_traits* turn_driver::traits_of(std::string_view type) const {
-  auto all = self_.mailbox.declared_handlers();
-  auto found = std::ranges::find(all, type, &handler_traits::type);
-  return found == all.end() ? nullptr : &*found;
-}
-
 // A node of an earlier release would drop the chains of callbacks.
 bool turn_driver::holds_turns() const {
   return self_.region().api && self_.plane().level() >= map_level_turns;
@@ -95,7 +89,7 @@ bool turn_driver::takes(caf::mailbox_element& x, bool is_routed,
   if (!concerns_all && !table_.knows(key))
     return false;
   auto type = type_of(self_.plane().system(), x);
-  auto* traits = traits_of(type);
+  auto* traits = self_.mailbox.traits_of(type);
   if (is_routed ? bypasses_turns(x, type) : !traits)
     return false;
 
@@ -136,8 +130,10 @@ bool turn_driver::takes(caf::mailbox_element& x, bool is_routed,
   return waits;
 }
 
-bool turn_driver::takes(std::string_view key, std::function<void()> work) {
-  turn_request request{.key = std::string{key}, .interleaves = !holds_turns()};
+bool turn_driver::takes(std::string_view key, std::function<void()> work,
+                        const handler_traits* traits) {
+  turn_request request{.key = std::string{key}};
+  describe(request, traits);
   if (table_.may_start(request))
     return false;
   queue(std::move(request),
@@ -240,8 +236,8 @@ void turn_driver::tick_at(boot_time due) {
   if (due > next_tick_ - precision)
     return;
   next_tick_ = due;
-  self_.actor().delayed_send(
-      &self_.actor(), std::max<boot_time>(due - self_.plane().now(), precision),
+  self_.mailbox.post_after(
+      std::max<boot_time>(due - self_.plane().now(), precision),
       partition_control{
           .what = partition_control::kind::turn_tick, .task = {}, .due = due});
 }
@@ -303,7 +299,7 @@ void turn_driver::begin_wait(suspended_handler& handler, std::string_view key,
     handler.turn = self_.plane().new_turn();
   used_at_ = self_.plane().now();
   turn_request request{.key = std::string{key}, .chain = scope.request.chain};
-  describe(request, traits_of(type));
+  describe(request, self_.mailbox.traits_of(type));
   waiting added{type, used_at_, self_.epoch(), {}};
   // The routers of earlier releases have no reserve for other keys.
   if (auto* credit =

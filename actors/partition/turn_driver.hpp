@@ -38,7 +38,8 @@ public:
   /// False: the message must run now.
   bool takes(caf::mailbox_element& x, bool is_routed, boot_time now);
   /// The same for other work of a key.
-  bool takes(std::string_view key, std::function<void()> work);
+  bool takes(std::string_view key, std::function<void()> work,
+             const handler_traits* traits = nullptr);
   bool has_queued() const { return table_.has_queued(); }
   bool has_ready() const { return table_.has_ready(); }
   /// For the control message `turns`. False: that must keep its place.
@@ -75,7 +76,6 @@ private:
     std::optional<message_credit> credit;
   };
 
-  const handler_traits* traits_of(std::string_view type) const;
   bool holds_turns() const;
   void describe(turn_request& request, const handler_traits* traits) const;
   void queue(turn_request request, caf::mailbox_element_ptr element,

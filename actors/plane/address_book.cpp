@@ -8,6 +8,7 @@
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/cluster/node/frame_order.hpp>
+#include <troupe/cluster/topic/partition_hubs.hpp>
 
 namespace troupe {
 
@@ -83,8 +84,9 @@ Address address_book::address_of(const caf::strong_actor_ptr& actor) {
 caf::strong_actor_ptr address_book::resolve(const Address& address) {
   if (!plane_.is_attached())
     throw std::logic_error{"a node resolves addresses only after its start"};
-  bool is_ours =
-      address.cluster() == plane_.cfg().cluster && address.actor() != 0;
+  bool is_ours = address.cluster() == plane_.cfg().cluster
+                 && address.actor() != 0
+                 && !topics::partition_of_hub(node_id{address.node()});
   return plane_.senders().stand_in(plane_.system(), plane_,
                                    is_ours ? home_of(address) : node_start{},
                                    is_ours ? address.actor() : 1);

@@ -89,9 +89,10 @@ std::optional<message_frame> take(caf::actor_system& sys,
     msg.path.push_back(node);
   msg.trace = trace_context::unpack(header.trace());
   if (auto& at = header.place(); header.has_place())
-    msg.place = stream_place{at.stream(),       at.series(), at.number(),
-                             at.replays(),      at.after(),  at.stored(),
-                             at.after_stored(), at.queued(), at.modulus()};
+    msg.place =
+        stream_place{at.stream(),  at.series(), at.number(),       at.replays(),
+                     at.after(),   at.stored(), at.after_stored(), at.queued(),
+                     at.modulus(), at.diverts()};
   return out;
 }
 
@@ -228,6 +229,7 @@ void write_message(proto::Message& out, partition_key key, epoch at,
     to.set_after_stored(msg.place->after_stored);
     to.set_queued(msg.place->queued);
     to.set_modulus(msg.place->modulus);
+    to.set_diverts(msg.place->diverts);
   }
   if (msg.trace)
     out.mutable_trace()->assign(msg.trace.packed());

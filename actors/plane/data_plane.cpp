@@ -110,17 +110,34 @@ void data_plane::resize(region_plane& region, std::uint32_t partitions,
   if (!regions_.resize(region, partitions, only_if_deleted))
     return;
   region.keys.spread_anew();
-  // Held messages were routed by the old number of partitions.
+  drop_held(region, errc::moved); // they were routed by the old number
+}
+
+void data_plane::drop_held(region_plane& region, errc why) {
   for (partition_id p = 0; p < region.slots.size(); ++p) {
     slot_access access{*this, region, p, region.slots[p]};
-    region.slots[p].core.drop_held(errc::moved, access.here);
+    region.slots[p].core.drop_held(why, access.here);
   }
 }
 
 void data_plane::region_deleted(region_id id) {
   region_plane* plane = nullptr;
-  if (regions_.find_slot({id, 0}, &plane) && plane->id == id.value)
-    plane->deleted = true;
+  if (!regions_.find_slot({id, 0}, &plane) || plane->id != id.value)
+    return;
+  plane->deleted = true;
+  drop_held(*plane, errc::unknown_region); // the next region is another one
+}
+
+void data_plane::add_outlet(const std::string& name, const caf::actor& outlet) {
+  std::lock_guard guard{mutex_};
+  outlets_[name] = outlet.address();
+}
+
+caf::actor data_plane::find_outlet(const std::string& name) {
+  std::lock_guard guard{mutex_};
+  auto found = outlets_.find(name);
+  return found == outlets_.end() ? nullptr
+                                 : caf::actor_cast<caf::actor>(found->second);
 }
 
 void data_plane::set_deleted_names(const std::vector<std::string>& names) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -36,7 +37,8 @@
 namespace troupe {
 
 class actor_timers;
-class subscription_port;
+class partition_endpoint;
+class node_subscriptions;
 namespace calls {
 class call_port;
 }
@@ -113,8 +115,8 @@ public:
   calls::call_port& asks() { return *asks_; }
   void set_asks(calls::call_port& port) { asks_ = &port; }
   /// The same for the subscriptions of its actors.
-  subscription_port& subscriptions() { return *subscriptions_; }
-  void set_subscriptions(subscription_port& port) { subscriptions_ = &port; }
+  node_subscriptions& subscriptions() { return *subscriptions_; }
+  void set_subscriptions(node_subscriptions& port) { subscriptions_ = &port; }
   load_meter& meter() { return meter_; }
   peer_clocks& clocks() { return clocks_; }
   troupe::once_memory& once_memory() { return once_memory_; }
@@ -155,6 +157,10 @@ public:
   void with_slot(partition_key key, F f);
   template <class F>
   void each_slot(F f);
+
+  /// Lets the next owner of a partition find the outlet of its stored output.
+  void add_outlet(const std::string& name, const caf::actor& outlet);
+  caf::actor find_outlet(const std::string& name);
 
   // -- frames -----------------------------------------------------------------
 
@@ -239,6 +245,8 @@ public:
   /// For simulations: untyped messages must be able to travel too.
   bool checks_all_messages() const { return checks_all_messages_; }
   void check_all_messages() { checks_all_messages_ = true; }
+  /// For simulations: a durable partition has handled a message. May be null.
+  std::function<void(partition_endpoint&)> on_handled;
 
   void partition_launched() { ++running_partitions_; }
   void partition_ended();
@@ -253,13 +261,14 @@ public:
 private:
   void resize(region_plane& region, std::uint32_t partitions,
               bool only_if_deleted);
+  void drop_held(region_plane& region, errc why);
 
   caf::actor_system& sys_;
   plane_listener& listener_;
   router_factory* make_router_;
   replication::replication_driver* replication_ = nullptr;
   calls::call_port* asks_ = nullptr;
-  subscription_port* subscriptions_ = nullptr;
+  node_subscriptions* subscriptions_ = nullptr;
   const std::shared_ptr<rundown> lifetime_ = std::make_shared<rundown>();
   bool checks_all_messages_ = false;
   std::atomic<bool> durable_{false};
@@ -305,6 +314,7 @@ private:
   std::vector<std::string> deleted_names_;
   std::mutex mutex_; // guards the rest
   bool ended_ = false;
+  std::map<std::string, caf::actor_addr> outlets_;
   std::vector<caf::strong_actor_ptr> stalled_; // in order of arrival
   std::unordered_set<caf::actor_id> stalled_ids_;
 };

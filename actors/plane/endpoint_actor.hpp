@@ -15,7 +15,7 @@ class endpoint_actor : public caf::event_based_actor {
 
   explicit endpoint_actor(caf::actor_config& cfg) : event_based_actor(cfg) {}
 
-  alignas(8) mutable std::byte endpoint_storage_[224];
+  alignas(8) mutable std::byte endpoint_storage_[232];
 };
 
 } // namespace troupe

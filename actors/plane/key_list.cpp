@@ -93,6 +93,8 @@ std::shared_ptr<const key_weights> key_list::listen(partition_id p,
                                                     caf::weak_actor_ptr who) {
   std::lock_guard guard{mutex_};
   listeners_[p] = std::move(who);
+  if (!any_)
+    return nullptr;
   sort_by(partitions);
   return p < partitions ? by_partition_[p]
                         : std::make_shared<const key_weights>(); // cut off

@@ -48,7 +48,8 @@ public:
   std::string problem();
   /// The region has another number of partitions: most keys are another's now.
   void spread_anew();
-  /// The partition's keys now. `who` hears of the next change.
+  /// The partition's keys now; null before the first list. `who` hears of the
+  /// next change.
   std::shared_ptr<const key_weights>
   listen(partition_id p, std::uint32_t partitions, caf::weak_actor_ptr who);
 

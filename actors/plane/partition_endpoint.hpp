@@ -19,6 +19,7 @@
 namespace troupe {
 
 class suspended_handler;
+struct subscription_request;
 
 /// A partition actor as the data plane and the outlets see it.
 ///
@@ -63,6 +64,7 @@ public:
   virtual void stop() = 0;
   virtual void lease_extended() = 0;
   virtual void keys_changed() = 0;
+  virtual void submit(subscription_request&& request) = 0;
   /// The numbers of processed messages, for other nodes' routers.
   virtual ledger::list<ledger::tally> take_tallies() = 0;
 
@@ -104,6 +106,10 @@ public:
   virtual void send_before_commit(std::function<void()> send) = 0;
   /// Null if the actor gets no messages from feeds.
   virtual std::shared_ptr<void> pause_feeds() = 0;
+  /// Stores a one-way `(key, payload...)` until that outlet has delivered it.
+  /// False: it cannot, so the message must leave as usual. Only in the actor.
+  virtual bool keep_output(std::string_view outlet,
+                           const caf::type_erased_tuple& content) = 0;
 
   // -- counters ---------------------------------------------------------------
 

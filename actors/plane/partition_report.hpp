@@ -15,6 +15,7 @@ struct partition_report {
     started,
     stopped, // with what it saved; without: it was killed
     failed,
+    refused,     // the same, and no actor of this program could start
     loaded,      // ahead of its time
     behind,      // ready ahead of its time, and without all that the disk has
     unsaved,     // it stays with its actor, which tries again; after each time

@@ -35,6 +35,8 @@ struct plane_counters {
   // Of all topic tables that have sessions: their number, and their queues.
   std::atomic<std::uint64_t> topic_tables{0};
   std::atomic<std::uint64_t> topic_bytes{0};
+  // Of the publications that wait for subscribing partitions.
+  std::atomic<std::uint64_t> backlog_bytes{0};
 
   void drop(errc why) {
     dropped[static_cast<std::size_t>(why)].fetch_add(1,
@@ -74,6 +76,9 @@ struct plane_listener {
   virtual ~plane_listener() = default;
   virtual void lost_message(dead_letter) = 0;
   virtual void handler_failed(handler_failure) {}
+  /// This node no longer hosts the region, because its actor would lose state.
+  virtual void region_refused(const std::string& /*region*/,
+                              const std::string& /*why*/) {}
   /// The callback of an ask has thrown an exception with this text.
   virtual void callback_failed(const std::string&) {}
   virtual void feed_reported(const feed_report&) {}

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <troupe/cluster/call/region_api.hpp>
+#include <troupe/cluster/map/durability.hpp>
 #include <troupe/cluster/map/settings.hpp>
 
 namespace troupe {
@@ -26,13 +27,23 @@ enum class exception_policy : std::uint8_t {
   restart, // the partition restarts with a new actor
 };
 
+/// What a program has said about the state of a region's actors.
+struct state_policy {
+  bool has_state = false; // by the type of its actor
+  bool is_disposable = false;
+  durability_choice choice = durability_choice::stated;
+  /// The node deletes its directory, and the program has not asked for that.
+  bool lacks_directory = false;
+};
+
 /// The settings that all partitions of a region share on a node.
 struct region_context : caf::ref_counted {
   region_context(data_plane* p, std::string n, bool keeps, boot_time limit,
                  exception_policy thrown = exception_policy::keep,
                  caf::execution_unit* own = nullptr, bool lasts = false,
                  bool ahead = false,
-                 const calls::region_api* declared = nullptr)
+                 const calls::region_api* declared = nullptr,
+                 state_policy of_state = {})
       : plane(p),
         plane_owner(share(*p)),
         meter(meter_of(*p, n)),
@@ -43,7 +54,8 @@ struct region_context : caf::ref_counted {
         stop_deadline(limit),
         on_exception(thrown),
         threads(own),
-        api(declared) {}
+        api(declared),
+        state(of_state) {}
 
   data_plane* const plane;
   /// A promise or a handle may keep an ended actor after its node is gone.
@@ -57,6 +69,9 @@ struct region_context : caf::ref_counted {
   const exception_policy on_exception;
   caf::execution_unit* const threads; // dedicated pool; null: the shared one
   const calls::region_api* const api; // null: the region is untyped
+  const state_policy state;
+  /// Neither this program nor the one that created the region has chosen one.
+  mutable std::atomic<bool> lacks_durability{false};
 };
 
 } // namespace troupe

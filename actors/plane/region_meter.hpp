@@ -56,6 +56,11 @@ struct region_meter {
   number deliveries{0};
   number gaps{0};
   number stalled_sessions{0};
+  number stalled_partition_sessions{0}; // of subscribing partitions
+
+  // Of this node's partition actors.
+  number pending_timers{0};
+  number pending_outputs{0};
 
   void count_errors(errc reason, std::uint64_t count = 1) {
     if (auto index = static_cast<std::size_t>(reason); index < errors.size())

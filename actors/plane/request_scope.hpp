@@ -25,6 +25,12 @@ struct request_context {
   bool replies_later = true;
   /// A typed handler has ended with an error.
   bool has_failed = false;
+  /// That error is a rejection.
+  bool is_rejected = false;
+  /// A routed message or a timer of a key has led to this work.
+  bool is_caused = false;
+  /// The firing of a timer that it works for; 0: none.
+  std::uint64_t timer = 0;
   /// Null unless `once` covers the message.
   std::shared_ptr<open_command> command{};
 };

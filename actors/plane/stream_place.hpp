@@ -22,6 +22,8 @@ struct stream_place {
   bool queued = false;
   /// Of its partition, as the reader knows it; 0 unless the region can split.
   std::uint32_t modulus = 0;
+  /// The sender sets a rejected message aside, so it needs the rejection.
+  bool diverts = false;
 
   friend bool operator==(const stream_place&, const stream_place&) = default;
 };

@@ -9,12 +9,17 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/mailbox_element.hpp>
 
+#include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/topic/notices.hpp>
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::gap)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::unsubscribed)
 
 namespace troupe {
+
+namespace topics {
+struct hub_request;
+}
 
 /// Any handle for an actor, or its `self`.
 struct any_actor {
@@ -60,10 +65,23 @@ struct subscription_request {
 /// each failure as `unsubscribed`.
 class subscription_port {
 public:
+  /// A partition actor keeps its own, so that they move with it.
   virtual void submit(subscription_request&& request) = 0;
 
 protected:
   ~subscription_port() = default;
+};
+
+/// The same, with what such a partition needs from its node.
+class node_subscriptions : public subscription_port {
+public:
+  /// A watch, or the end of one.
+  virtual void perform(subscription_request&& request) = 0;
+  virtual void perform(topics::hub_request&& request,
+                       calls::completion done) = 0;
+
+protected:
+  ~node_subscriptions() = default;
 };
 
 } // namespace troupe

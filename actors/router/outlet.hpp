@@ -37,6 +37,8 @@ public:
     std::shared_ptr<void> brake{};
     /// If it expires, the sender has withdrawn the message.
     std::optional<std::weak_ptr<const void>> wanted{};
+    /// The sender keeps it until the answer, however long that takes.
+    bool is_stored = false;
     trace_context trace = current_trace();
 
     const std::string& key() const { return what.get_as<std::string>(0); }
@@ -48,15 +50,21 @@ public:
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) final;
   const char* name() const override { return "troupe.outlet"; }
 
+  /// The same on each node; see `data_plane::add_outlet`. Empty: a durable
+  /// partition does not store its messages to this outlet.
+  virtual std::string_view stable_name() const { return {}; }
+
   /// Sends a request whose cause is already committed, with a stable id.
   void send_committed(caf::mailbox_element& request, std::string id,
-                      decltype(parcel::wanted) wanted = {}) {
+                      decltype(parcel::wanted) wanted = {},
+                      bool is_stored = false) {
     leave({request.move_content_to_message(),
            std::move(id),
            {},
            asker{request},
            {},
-           std::move(wanted)});
+           std::move(wanted),
+           is_stored});
   }
 
 protected:

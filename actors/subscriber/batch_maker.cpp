@@ -9,8 +9,6 @@
 
 namespace troupe::topics {
 
-namespace {
-
 caf::message message_for(data_plane& plane, const region_plane& region,
                          std::string_view key, const proto::TopicItem& item) {
   auto notice = [&](auto x) {
@@ -27,8 +25,6 @@ caf::message message_for(data_plane& plane, const region_plane& region,
     return decode_for_actor(plane, region, key, item.type(), item.payload());
   }
 }
-
-} // namespace
 
 caf::message decode_for_actor(data_plane& plane, const region_plane& region,
                               std::string_view key, std::string_view type,

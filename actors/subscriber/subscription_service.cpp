@@ -4,8 +4,10 @@
 #include <stdexcept>
 #include <utility>
 
+#include <troupe/actors/plane/partition_endpoint.hpp>
 #include <troupe/actors/plane/remote_sender.hpp>
 #include <troupe/actors/subscriber/batch_maker.hpp>
+#include <troupe/actors/subscriber/subscription_checks.hpp>
 #include <troupe/cluster/entity/format/limits.hpp>
 
 namespace troupe::topics {
@@ -16,16 +18,6 @@ using request_kind = subscription_request::kind;
 
 failure node_is_stopping() {
   return {errc::stopping, "this node is stopping", {}};
-}
-
-failure above_limit(errc code, const char* what, std::size_t bytes,
-                    std::size_t limit) {
-  if (bytes <= limit)
-    return {};
-  return {code,
-          std::string{what} + " has " + std::to_string(bytes)
-              + " bytes, and the limit is " + std::to_string(limit),
-          {}};
 }
 
 } // namespace
@@ -79,6 +71,21 @@ void subscription_service::submit(subscription_request&& request) {
   if (!request.actor || remote_sender::of(request.actor))
     throw std::invalid_argument{
         "only an actor of this process can subscribe through this node"};
+  if (auto* partition = partition_endpoint::find(request.actor))
+    partition->submit(std::move(request));
+  else
+    perform(std::move(request));
+}
+
+void subscription_service::perform(hub_request&& request,
+                                   calls::completion done) {
+  requester_.loop().post(
+      [this, request = std::move(request), done = std::move(done)]() mutable {
+        requester_.send(std::move(request), std::move(done));
+      });
+}
+
+void subscription_service::perform(subscription_request&& request) {
   requester_.loop().post([this, request = std::move(request)]() mutable {
     early_.push_back(std::move(request));
     if (early_.size() == 1)
@@ -147,48 +154,14 @@ subscription_service::subscribe(const region_plane& region, std::string key,
   return std::make_unique<handle>(*this, std::move(one));
 }
 
-// Before its first lease, a node's map may be old.
-failure subscription_service::check_region(const region_plane& region) const {
-  if (is_stopped_)
-    return node_is_stopping();
-  if (region.deleted)
-    return {
-        errc::unknown_region, "region '" + region.name + "' was deleted", {}};
-  if (plane_.lease_end() != boot_time{0} && plane_.level() < map_level_topics)
-    return {errc::conflict,
-            "subscriptions need map level " + std::to_string(map_level_topics)
-                + ", but the cluster is at level "
-                + std::to_string(plane_.level())
-                + ": upgrade all nodes, then run troupectl upgrade finish",
-            {}};
-  return {};
-}
-
-failure subscription_service::check(const region_plane& region,
-                                    std::string_view key,
-                                    const subscription& one) const {
-  auto why = check_region(region);
-  if (!why)
-    why = above_limit(
-        errc::key_too_long, "the key", key.size(),
-        std::min(key_bytes_max, plane_.cfg().settings.key_bytes_max));
-  if (!why)
-    why = above_limit(errc::message_too_large, "the request to subscribe",
-                      one.request.size(), request_bytes_max);
-  if (!why && hub_.size() >= node_subscriptions_max)
-    why = {errc::overloaded,
-           "this node has " + std::to_string(node_subscriptions_max)
-               + " subscriptions, which is the limit",
-           {}};
-  return why;
-}
-
 void subscription_service::add(const region_plane& region,
                                const std::string& key,
                                const subscriber_ptr& one) {
   drop(hub_.remove(region.name, key, one->actor));
   ++region.meter->subscriptions;
-  auto why = check(region, key, *one);
+  auto why = is_stopped_
+                 ? node_is_stopping()
+                 : check_subscription(plane_, region, key, *one, hub_.size());
   if (!why)
     return hub_.add(region.name, key, one);
   auto last = end_item(why);
@@ -238,10 +211,7 @@ node_start subscription_service::self() {
 }
 
 key_layout subscription_service::layout_of(std::string_view region) {
-  auto& found = *plane_.find(region);
-  bool is_ready = plane_.lease_end() != boot_time{0} && found.id != 0
-                  && plane_.level() >= map_level_topics;
-  return is_ready ? found.layout() : key_layout{0, 0};
+  return usable_layout(plane_, *plane_.find(region));
 }
 
 void subscription_service::deliver(
@@ -319,7 +289,8 @@ void subscription_service::tick() {
   auto now = plane_.now();
   for (auto name : hub_.regions()) {
     auto& region = *plane_.find(name);
-    if (auto why = check_region(region))
+    if (auto why =
+            is_stopped_ ? node_is_stopping() : check_region(plane_, region))
       hub_.end(name, why);
     region.meter->stalled_sessions = hub_.stalled_sessions(now, name);
   }

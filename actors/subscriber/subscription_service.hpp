@@ -17,12 +17,14 @@ namespace troupe::topics {
 /// Connects a node's `topic_hub` to its partitions and its subscribers.
 ///
 /// Threads: any. The hub is used only on the event loop.
-class subscription_service final : public subscription_port,
+class subscription_service final : public node_subscriptions,
                                    private hub_environment {
 public:
   explicit subscription_service(data_plane& plane);
 
   void submit(subscription_request&& request) override;
+  void perform(subscription_request&& request) override;
+  void perform(hub_request&& request, calls::completion done) override;
   /// For a subscriber that is no actor. `type` has static storage.
   std::unique_ptr<calls::stream_handle>
   subscribe(const region_plane& region, std::string key, std::string_view type,
@@ -49,9 +51,6 @@ private:
   void watch(std::uint64_t actor, subscription_request& request);
   void add(const region_plane& region, const std::string& key,
            const subscriber_ptr& one);
-  failure check_region(const region_plane& region) const;
-  failure check(const region_plane& region, std::string_view key,
-                const subscription& one) const;
   void drop(const topic_hub::removal& removed);
   void remove_actor(std::uint64_t actor, bool has_exited);
   void shed_backlogs();

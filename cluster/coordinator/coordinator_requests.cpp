@@ -50,6 +50,8 @@ failure settings_refusal(const proto::RegionSettings& said,
                          const shard_map& map) {
   auto mine = from_proto(said);
   auto* region = map.region(mine.name);
+  if (region && said.any_durability())
+    mine.durability = region->settings.durability;
   if (region && !region->agrees(mine, map.level()))
     return other_settings(mine, region->settings);
   return {};

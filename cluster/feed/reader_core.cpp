@@ -427,14 +427,16 @@ void reader_core::answered(partition_id p, std::uint32_t attempt, outcome what,
     return;
   }
   q.under_way = 1;
-  if (what == outcome::failed && controls_.skips(all->what.number))
+  bool failed = what == outcome::failed || what == outcome::rejected;
+  if (failed && controls_.skips(all->what.number))
     return go_on_without_first(p, now);
   auto& t = q.trouble.own();
   if (t.again != boot_time{0})
     return;
-  bool failed = what == outcome::failed;
   if (failed)
     count_failure(p, t);
+  if (what == outcome::rejected && settings_.sets_aside)
+    t.tries = std::max(t.tries, settings_.tries);
   if (failed && settings_.sets_aside && t.tries >= settings_.tries) {
     t.why = std::move(why);
     q.sent = now;

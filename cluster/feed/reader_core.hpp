@@ -70,6 +70,7 @@ struct reader_settings {
 enum class outcome : std::uint8_t {
   done,
   failed,      // its handler does
+  rejected,    // finally, so it is set aside at once
   forgot,      // it has lost what it did, and needs all of the stream again
   unreachable, // nobody may run it now: that is not the message's fault
 };

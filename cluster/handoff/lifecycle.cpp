@@ -73,6 +73,12 @@ void lifecycle::drain() {
   enter(draining);
 }
 
+void lifecycle::save_at_once() {
+  TROUPE_ASSERT(is_serving() || is_stopping(), "a save in state {}",
+                static_cast<int>(state_));
+  state_ = saving;
+}
+
 void lifecycle::roll_back() {
   TROUPE_ASSERT(has_stop_failed(), "a rollback without a failed stop");
   enter(restart_pending);

@@ -77,6 +77,8 @@ public:
   void drain();
   void call_before_stop() { enter(before_stop); }
   void save() { enter(saving); }
+  /// The process ends, so nothing else runs first.
+  void save_at_once();
   void stop_failed() { enter(state_ == saving ? save_failed : hook_failed); }
   void retry_stop() { enter(state_ == save_failed ? saving : draining); }
   void roll_back();

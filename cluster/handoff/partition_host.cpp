@@ -228,6 +228,29 @@ void partition_host::continues(partition_key key, epoch from, epoch at) {
     });
 }
 
+void partition_host::save_at_once(partition_key key) {
+  retired_ = true;
+  if (knows(key))
+    update(key, [&](record& r) {
+      bool runs = (r.actor == life::running || r.actor == life::stopping)
+                  && !r.killed && !r.unsaved;
+      if (runs || is_of(r.saved, r.now.epoch))
+        saving_at_once_.insert(key);
+      if (!runs)
+        return;
+      set_life(key, r, life::stopping);
+      effects_.push_back(stop_actor{key, r.epoch, true});
+    });
+}
+
+bool partition_host::is_saving_at_once() const {
+  return std::ranges::any_of(saving_at_once_, [&](partition_key key) {
+    auto found = records_.find(key);
+    return found != records_.end() && found->second.actor != life::none
+           && !found->second.unsaved;
+  });
+}
+
 void partition_host::kept(partition_key key, epoch at) {
   if (has_state(key, at))
     update(key, [&](record& r) { state_of(r, at)->kept(); });
@@ -596,6 +619,8 @@ void partition_host::drive_state(partition_key key, record& r) {
     else if (to == self_ && now.stage == stage::pausing && kept->ask_to_keep())
       effects_.push_back(keep_on_disk{key, kept->epoch(), kept->state()});
   }
+  if (r.saved && saving_at_once_.contains(key) && r.saved->ask_to_keep())
+    effects_.push_back(keep_on_disk{key, r.saved->epoch(), r.saved->state()});
   for (auto* kept : {&r.saved, &r.received})
     if (*kept && now.stage == stage::running && now.epoch > (*kept)->epoch())
       drop(key, *kept);

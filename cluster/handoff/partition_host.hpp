@@ -40,6 +40,7 @@ struct cancel_stop {
 struct stop_actor { // gently: marker, work up, save
   partition_key key;
   troupe::epoch epoch;
+  bool at_once = false; // it only saves, which needs no lease
 };
 struct continue_actor { // it was to stop, could not save, and owns it again
   partition_key key;
@@ -86,7 +87,7 @@ using host_effect =
 /// View:       one node; owned by its coordinator.
 /// In:         the map's changes, the actors' lives, states from other nodes.
 /// Out:        effects; facts, which the leader needs to go on.
-/// Invariants: [INV-HOST-1..9] in cluster/README.md.
+/// Invariants: [INV-HOST-1..10] in cluster/README.md.
 /// Errors:     none; what names another epoch is ignored.
 /// Threads:    none of its own.
 class partition_host {
@@ -153,6 +154,13 @@ public:
   /// Starts that wait for their state longer than `limit` are said to fail.
   void give_up_states(boot_time now, boot_time limit);
 
+  /// The process ends although the map has not stopped this partition. Its
+  /// actor saves to this disk, and no other starts. [INV-HOST-10]
+  void save_at_once(partition_key key);
+  /// It has found a state to save.
+  bool saves_at_once() const { return !saving_at_once_.empty(); }
+  /// Some of those have not saved yet.
+  bool is_saving_at_once() const;
   /// No actor starts here any more, whatever the map says.
   void retire() { retired_ = true; }
 
@@ -323,6 +331,7 @@ private:
   std::map<partition_key, awaited> awaited_; // states of starts here
   std::map<partition_key, preparation> preparing_;
   std::set<partition_key> unkept_; // of those without an owner
+  std::set<partition_key> saving_at_once_;
   std::vector<host_effect> effects_;
   std::size_t alive_ = 0;
   bool retired_ = false;

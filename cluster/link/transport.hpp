@@ -90,6 +90,8 @@ public:
   /// There is a link to this peer again, of which `on_refused` has told that it
   /// could not be had.
   virtual void on_restored(const identity&) {}
+  /// A member of some cluster has dialled before `set_identity`.
+  virtual void on_early_hello(const identity&) {}
 
   /// Bytes that no correct peer sends. They cost it its connection. Of one host
   /// the same is not said twice in a minute.

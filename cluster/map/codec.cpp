@@ -119,6 +119,7 @@ std::optional<region_growth> from_proto(const proto::Growth& from) {
 void to_proto(const region_record& from, proto::Region& to) {
   to.set_id(from.id.value);
   to_proto(from.settings, *to.mutable_settings());
+  to.set_durability_unstated(from.is_durability_unstated);
   if (from.announced)
     to_proto(*from.announced, *to.mutable_announced());
   if (from.settings.entities)

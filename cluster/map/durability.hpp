@@ -10,4 +10,14 @@ enum class durability : std::uint8_t {
   replicated, // everything that was acknowledged
 };
 
+/// Whether a program has chosen the durability of a region.
+enum class durability_choice : std::uint8_t {
+  stated,
+  /// It has not, and its actor shows no state. It may create the region.
+  unstated,
+  /// It has not, so it only joins a region that exists. A host then expects
+  /// `none`, and a proxy takes what it finds.
+  missing,
+};
+
 } // namespace troupe

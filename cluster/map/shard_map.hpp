@@ -203,6 +203,7 @@ private:
   failure stranded_by(const node_record& node) const;
   failure in_use(const region_record& region, bool force) const;
   void forget_copies(apply_context&, node_id gone);
+  void seek_saved_states(apply_context& ctx);
   void unassign_all(apply_context&, node_id owner, bool keep_restarting);
   assignment* find_row(const proto::PartitionRow& row);
   void touch(apply_context&, const proto::PartitionRow& row, assignment&);

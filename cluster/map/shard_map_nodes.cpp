@@ -173,6 +173,8 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
     node.intent = node.decommissioned ? intent::drain : intent::none;
     unassign_all(ctx, node.id, true);
     ctx.out.lost.push_back(node.id);
+    if (level_ >= map_level_defaults && node.keeps_disk)
+      seek_saved_states(ctx);
   }
   ctx.out.nodes = true;
   if (fresh || !was_up) {

@@ -84,6 +84,23 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
   }
 }
 
+// A node that stopped without a quorum has saved states of which the map knows
+// nothing. So the planner asks for them before it starts a partition empty.
+void shard_map::seek_saved_states(apply_context& ctx) {
+  for (auto& [id, region] : regions_)
+    for (partition_id p = 0; p < region.partitions.size(); ++p) {
+      auto& now = region.partitions[p];
+      if (region.settings.durable() || now.stage != stage::unassigned
+          || !now.epoch || now.source_epoch || now.cause || now.target
+          || now.is_set_aside())
+        continue;
+      auto& sought = region.partitions.change(p);
+      sought.source_epoch = sought.epoch;
+      sought.version = ctx.at;
+      ctx.out.partitions.push_back({id, p});
+    }
+}
+
 // Returns the region of that name, if there is one already.
 region_record& shard_map::add_region(apply_context& ctx,
                                      const region_settings& settings) {
@@ -127,6 +144,8 @@ command_result shard_map::on(apply_context& ctx,
   bool is_new = !this->region(settings.name);
   auto& region = add_region(ctx, settings);
   if (is_new) {
+    region.is_durability_unstated =
+        cmd.durability_unstated() && level_ >= map_level_defaults;
     auto& event = emit(ctx, proto::EVENT_KIND_REGION_ANNOUNCED, *node);
     event.set_region(settings.name);
     event.set_cause("announced");
@@ -213,6 +232,11 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
     bool confirmed = a->stage == stage::pausing && row.source() != 0;
     auto kind = confirmed ? proto::EVENT_KIND_PARTITION_CONFIRMED
                           : proto::EVENT_KIND_PARTITION_ASSIGNED;
+    // Without a cause it was running, and its state was only sought.
+    bool was_saved =
+        a->source_epoch
+        && (a->cause || level_ < map_level_defaults
+            || region(region_id{row.region()})->settings.durable());
     if (!cmd.cause().empty())
       a->cause = cmd.cause(); // else that of the move which goes on
     if (!confirmed)
@@ -223,7 +247,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
     if (row.state_lost()) {
       auto& lost = emit(ctx, proto::EVENT_KIND_STATE_LOST, row, *a);
       if (level_ >= map_level_containment && a->stage == stage::unassigned
-          && !a->source_epoch)
+          && !was_saved)
         lost.set_cause("not saved");
       a->replicas.reset(); // nothing of before is waited for
       if (node_id has{row.source()}; has && level_ >= map_level_move_targets) {

@@ -59,6 +59,7 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
     region_record region;
     region.id = region_id{row.id()};
     region.settings = from_proto(row.settings());
+    region.is_durability_unstated = row.durability_unstated();
     if (row.has_announced())
       region.announced = from_proto(row.announced());
     for (auto host : row.hosts())

@@ -72,6 +72,10 @@ inline constexpr std::uint32_t map_level_stale_mirrors = 16;
 inline constexpr std::uint32_t map_level_turns = 17;
 /// Readings of clocks, and deadlines in the batches of entities.
 inline constexpr std::uint32_t map_level_deadlines = 17;
+/// Regions without a stated durability, and states saved without a quorum.
+inline constexpr std::uint32_t map_level_defaults = 17;
+/// The timers, subscriptions and monitors of partition actors are stored.
+inline constexpr std::uint32_t map_level_registrations = 17;
 /// Subscriptions, actor handles in messages, and monitors of actors' exits.
 inline constexpr std::uint32_t map_level_topics = 16;
 /// A restore keeps the regions that no node hosts.
@@ -206,6 +210,8 @@ struct region_record {
   partition_table partitions;
   log_index version;    // raft index of the last change of its settings
   region_growth growth; // only if it hosts entities
+  /// The program that created it chose no durability, so it gets no state.
+  bool is_durability_unstated = false;
 
   key_layout layout() const {
     return settings.entities ? growth.layout

@@ -10,9 +10,11 @@ static bool is_final(errc code) {
          || code == errc::unknown_node;
 }
 
-void announcer::announce(region_settings settings, bool hosts) {
+void announcer::announce(region_settings settings, bool hosts,
+                         durability_choice choice) {
   auto name = settings.name;
-  announced_[name] = {std::move(settings), hosts, false};
+  announced_[name] = {
+      .settings = std::move(settings), .hosts = hosts, .choice = choice};
   all_announced_ = false;
   // With the next tick: a program names many in a row, and all are said.
   announce_at_ = boot_time{0};
@@ -33,7 +35,7 @@ std::vector<std::string> announcer::unannounced() const {
     return out;
   for (auto& [name, one] : announced_)
     if (auto* region = node_.map.region(name);
-        !one.refused
+        !one.refused && !one.takes_any_durability()
         && (!region || (one.hosts && !region->has_host(node_.self()))))
       out.push_back(name);
   all_announced_ = out.empty();
@@ -44,8 +46,11 @@ proto::CommandRequest announcer::node_up() const {
   proto::CommandRequest what;
   what.set_level(map_level_newest);
   for (auto& [name, one] : announced_)
-    if (!one.stray)
-      to_proto(one.settings, *what.add_regions());
+    if (!one.stray) {
+      auto& said = *what.add_regions();
+      to_proto(one.settings, said);
+      said.set_any_durability(one.takes_any_durability());
+    }
   auto& up = *what.mutable_map()->mutable_node_up();
   up.set_node(node_.self().value);
   up.set_incarnation(node_.config.started.value);
@@ -121,6 +126,10 @@ void announcer::announce_all(boot_time now) {
     for (auto& [name, one] : announced_) {
       auto* region = node_.map.region(name);
       bool hosts = region && region->has_host(node_.self());
+      if (!region && one.choice == durability_choice::missing)
+        continue;
+      if (one.takes_any_durability())
+        one.settings.durability = region->settings.durability;
       bool same = region && region->agrees(one.settings, node_.map.level());
       if (same && !one.hosts)
         one.of = region->id;
@@ -135,6 +144,8 @@ void announcer::announce_all(boot_time now) {
       cmd.set_incarnation(node_.config.started.value);
       to_proto(one.settings, *cmd.mutable_settings());
       cmd.set_hosts(one.hosts);
+      cmd.set_durability_unstated(one.choice == durability_choice::unstated
+                                  && node_.map.level() >= map_level_defaults);
       what.set_of_region(one.of.value);
       commands_.announce(now, std::move(what));
     }

@@ -11,7 +11,7 @@ public:
   announcer(node_context& node, command_client& commands)
       : node_(node), commands_(commands) {}
 
-  void announce(region_settings settings, bool hosts);
+  void announce(region_settings settings, bool hosts, durability_choice choice);
   /// The map lists this node as a host of a region that its program lacks.
   void renounce(boot_time now, const region_record& region);
   std::vector<std::string> unannounced() const;
@@ -36,6 +36,11 @@ private:
     bool refused = false;
     bool stray = false; // not the program's: that this node does not host it
     region_id of = {};  // unless it hosts it: the region is not made again
+    durability_choice choice = durability_choice::stated;
+
+    bool takes_any_durability() const {
+      return !hosts && choice == durability_choice::missing;
+    }
   };
 
   void knock();

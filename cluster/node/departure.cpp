@@ -52,7 +52,28 @@ bool is(const proto::CommandReply& reply, errc code) {
 
 } // namespace
 
+// However the departure ends, no state stays only in memory. [INV-HOST-10]
 std::optional<departing> departure::tick(boot_time now, node_core& core) {
+  if (!outcome_) {
+    auto step = advance(now, core);
+    if (!step || step->now != departing::stage::ended
+        || !core.config().keeps_disk || !has_unsaved_memory(core))
+      return step;
+    core.save_at_once();
+    if (!core.host().saves_at_once())
+      return step;
+    outcome_ = std::move(step);
+    until_ = now + core.config().settings.stop_deadline;
+    return std::nullopt;
+  }
+  bool is_saving = core.host().is_saving_at_once() || core.states_open() > 0;
+  if (is_saving && now < until_)
+    return std::nullopt;
+  outcome_->has_saved_alone = !is_saving && core.states_refused() == 0;
+  return std::exchange(outcome_, std::nullopt);
+}
+
+std::optional<departing> departure::advance(boot_time now, node_core& core) {
   // Good: until the map shows it. Else a leader that went with the question is
   // no answer.
   if (!again_at_)
@@ -225,7 +246,25 @@ void departure::say_intent(boot_time now, node_core& core) {
   send(now, core, std::move(what));
 }
 
+// Without the only voter, a node that has just started could never announce its
+// regions. One that is up and hosts none may also be a proxy.
+bool departure::awaits_newcomer(boot_time now, const node_core& core) {
+  auto waited = now - began_at_.emplace(began_at_.value_or(now));
+  auto is_new = [&](const node_record& node) {
+    auto hosts = [&](auto& region) { return region.second.has_host(node.id); };
+    return node.liveness == liveness::joining
+               ? waited < idle_max
+               : node.liveness == liveness::up && waited < 1s
+                     && std::ranges::none_of(core.map().regions(), hosts);
+  };
+  return goal_ == goal::leave && !core.map().regions().empty()
+         && core.members().voters == std::vector{core.config().self}
+         && any_peer(core, is_new);
+}
+
 std::optional<departing> departure::say(boot_time now, node_core& core) {
+  if (awaits_newcomer(now, core))
+    return std::nullopt;
   if (!until_)
     until_ = now + patience;
   if (goal_ == goal::leave && is_last(core) && !save_as_last(now, core))

@@ -41,6 +41,7 @@ struct departing {
   bool only_vote = false; // no other has one
   bool any_saved = false; // and waits for its return
   bool let_go = false;    // by a leader
+  bool has_saved_alone = false; // what it still ran, without the map
 };
 
 /// How a node that is to stop goes in order: it says so, gives its partitions
@@ -92,6 +93,8 @@ private:
     ended
   };
 
+  std::optional<departing> advance(boot_time now, node_core& core);
+  bool awaits_newcomer(boot_time now, const node_core& core);
   void begin(stage next, boot_time now, boot_time limit);
   std::optional<departing> say(boot_time now, node_core& core);
   std::optional<departing> not_let_go(boot_time now, const node_core& core);
@@ -132,6 +135,8 @@ private:
   std::uint32_t kept_ = 0;
   std::string refused_;
   log_index refused_at_;
+  std::optional<boot_time> began_at_;
+  std::optional<departing> outcome_; // while the last states are saved
 };
 
 } // namespace troupe

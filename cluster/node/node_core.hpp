@@ -114,9 +114,12 @@ public:
 
   /// This node knows the region, and hosts it or only sends to it. Said to the
   /// leader from the next tick on, until the map has it.
-  void announce(region_settings settings, bool hosts) {
-    announcer_.announce(std::move(settings), hosts);
+  void announce(region_settings settings, bool hosts,
+                durability_choice choice = durability_choice::stated) {
+    announcer_.announce(std::move(settings), hosts, choice);
   }
+  /// For a departure that the map does not follow: saves the in-memory states.
+  void save_at_once();
   /// Those of its regions that the map lacks, or lacks this host of.
   std::vector<std::string> unannounced() const {
     return announcer_.unannounced();

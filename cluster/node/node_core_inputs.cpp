@@ -119,6 +119,14 @@ void node_core::retire(boot_time now) {
   pump(now);
 }
 
+void node_core::save_at_once() {
+  for (auto& [id, region] : node_.map.regions())
+    for (partition_id p = 0; p < region.partitions.size(); ++p)
+      if (!region.settings.durable()
+          && region.partitions[p].owner == node_.self())
+        node_.host.save_at_once({id, p});
+}
+
 // -- partitions ---------------------------------------------------------------
 
 void node_core::actor_started(boot_time now, partition_key key, epoch at) {

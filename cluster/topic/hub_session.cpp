@@ -104,6 +104,13 @@ void hub_session::renew(subscription& one) {
   one.is_live_ = false;
 }
 
+void hub_session::repeat(subscription& one) {
+  if (one.needs_welcome())
+    return;
+  one.repeats_ = true;
+  waiting_.push_back(&one);
+}
+
 void hub_session::renew_all(topic& of) {
   for (auto& one : of.members)
     if (one->is_live_)
@@ -130,8 +137,49 @@ void hub_session::repeat_requests() {
   delayed_.clear();
   waiting_ = {};
   for (auto& one : subscriptions())
-    if (!one->is_live_)
+    if (one->needs_welcome())
       waiting_.push_back(std::move(one));
+}
+
+// -- moves of the hub ---------------------------------------------------------
+
+void hub_session::save(proto::SavedHub::Session& to,
+                       const member_saver& add) const {
+  to.set_partition(name_.second);
+  to.set_incarnation(started_.value);
+  to.set_serial(serial_);
+  if (position_)
+    *to.mutable_position() = *position_;
+  to.mutable_leaves()->Assign(leaves_.begin(), leaves_.end());
+  for (auto& one : subscriptions()) {
+    auto& member = *to.add_members();
+    member.set_key(*one->topic_->key);
+    member.mutable_type()->assign(one->type);
+    member.set_request(one->request);
+    member.set_id(one->id_);
+    member.set_is_live(one->is_live_);
+    member.set_has_joined(one->has_joined_);
+    add(*one, member);
+  }
+}
+
+// The next poll has the saved position, so no item is missed. [INV-TOPIC-6]
+void hub_session::load(proto::SavedHub::Session& from,
+                       const member_loader& make) {
+  started_ = incarnation{from.incarnation()};
+  serial_ = from.serial();
+  if (from.has_position())
+    position_ = from.position();
+  for (auto& entry : *from.mutable_leaves())
+    leaves_.push_back(std::move(entry));
+  for (auto& member : *from.mutable_members()) {
+    auto one = make(name_.first, member);
+    add(one, member.key());
+    one->id_ = member.id();
+    one->is_live_ = member.is_live();
+    one->has_joined_ = member.has_joined();
+  }
+  repeat_requests();
 }
 
 // -- splits -------------------------------------------------------------------
@@ -143,6 +191,7 @@ void hub_session::set_modulus(std::uint32_t modulus) {
 }
 
 void hub_session::inherit(const hub_session& parent) {
+  started_ = parent.started_;
   serial_ = parent.serial_;
   position_ = parent.position_;
 }
@@ -165,10 +214,9 @@ void hub_session::divide(
 // -- requests -----------------------------------------------------------------
 
 proto::TopicSession hub_session::id() const {
-  auto self = environment_.self();
   proto::TopicSession out;
-  out.set_node(self.node.value);
-  out.set_incarnation(self.started.value);
+  out.set_node(environment_.self().node.value);
+  out.set_incarnation(started_.value);
   out.set_serial(serial_);
   return out;
 }
@@ -189,6 +237,7 @@ void hub_session::take_requests(std::vector<hub_request>& out) {
       *request.mutable_poll() = *position_;
     } else {
       request.mutable_open();
+      started_ = environment_.self().started;
       serial_ = ++last_id_;
     }
     poll_id_ = out.emplace_back(make_request(request)).id;
@@ -207,7 +256,7 @@ void hub_session::take_requests(std::vector<hub_request>& out) {
 void hub_session::take_joins(std::vector<hub_request>& out) {
   while (!waiting_.empty() && joins_.size() < joins_max) {
     auto one = waiting_.pop_front();
-    if (one->has_ended() || one->is_live_)
+    if (one->has_ended() || !one->needs_welcome())
       continue;
     proto::TopicJoin join;
     *join.mutable_session() = id();
@@ -238,7 +287,7 @@ auto hub_session::finished(time now, std::uint64_t id, errc code,
       why = {code, std::string{bytes}, {}};
     if (auto& one = join.mapped(); !why)
       join_finished(now, one, answer.status() == TopicAnswer::DONE);
-    else if (!one->has_ended() && !one->is_live_)
+    else if (!one->has_ended() && one->needs_welcome())
       out.emplace_back(one, why);
   } else if (id == leave_id_) {
     leave_finished(now, answer);
@@ -380,8 +429,9 @@ void hub_session::deliver_single(const TopicItem& item) {
   if (!one || one->id_ != item.id()) {
     if (is_welcome)
       add_leave(item.key(), item.actor(), item.id(), false); // [INV-TOPIC-5]
-  } else if (one->is_live_ != is_welcome) {
+  } else if (is_welcome ? one->needs_welcome() : one->is_live_) {
     one->is_live_ = true;
+    one->repeats_ = one->repeats_ && !is_welcome;
     one->has_failed_ = false;
     deliver(*one, item);
   }

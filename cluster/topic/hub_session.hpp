@@ -76,6 +76,8 @@ public:
   void remove(subscription& one, bool has_exited);
   /// Gives the subscriber a gap, and repeats its request.
   void renew(subscription& one);
+  /// Repeats its request without a gap.
+  void repeat(subscription& one);
   void deliver(subscription& to, const proto::TopicItem& item);
 
   void take_requests(std::vector<hub_request>& out);
@@ -98,6 +100,14 @@ public:
   void divide(const std::function<hub_session&(std::string_view)>& owner_of);
   /// Items may be lost, so all subscribers get a gap and join a new session.
   void restart();
+
+  using member_saver =
+      std::function<void(const subscription&, proto::SavedHub::Member&)>;
+  using member_loader = std::function<subscription_ptr(
+      std::string_view region, proto::SavedHub::Member&)>;
+  void save(proto::SavedHub::Session& to, const member_saver& add) const;
+  /// The session must be new.
+  void load(proto::SavedHub::Session& from, const member_loader& make);
 
 private:
   using items = std::span<const proto::TopicItem* const>;
@@ -128,6 +138,7 @@ private:
   std::map<std::string, topic, std::less<>> topics_;
   std::uint32_t modulus_ = 0;
 
+  incarnation started_; // of the hub, when it opened the session
   std::uint64_t serial_ = 0;
   std::optional<proto::TopicPosition> position_; // none: it is not open
   std::uint64_t poll_id_ = 0;                    // or of the open; 0: none

@@ -26,6 +26,8 @@ inline constexpr std::size_t backlog_bytes_max = 4u << 20;
 inline constexpr std::chrono::seconds poll_time{5};
 /// A session ends if no poll follows an answer for this long.
 inline constexpr std::chrono::seconds session_lifetime{15};
+/// The same for the session of a partition that is not running.
+inline constexpr std::chrono::minutes absent_session_lifetime{10};
 /// With more unsent leaves, a node gives up a session that has had no answer
 /// for that long.
 inline constexpr std::size_t stalled_leaves_max = 1024;

@@ -39,10 +39,13 @@ private:
   friend class topic_hub;
   friend struct subscription_name;
 
+  bool needs_welcome() const { return !is_live_ || repeats_; }
+
   bool is_live_ : 1 = false;
   bool has_joined_ : 1 = false;  // the partition may know it
   bool has_failed_ : 1 = false;  // its last join
-  std::uint32_t place_ : 29 = 0; // among its topic's members
+  bool repeats_ : 1 = false;     // it is live, and awaits another welcome
+  std::uint32_t place_ : 28 = 0; // among its topic's members
   topic* topic_ = nullptr;
   std::uint64_t id_ = 0;
 

@@ -66,6 +66,11 @@ void topic_hub::renew(subscription& one) {
   one.topic_->session->renew(one);
 }
 
+void topic_hub::repeat(subscription& one) {
+  changed_.insert(one.topic_->session->name());
+  one.topic_->session->repeat(one);
+}
+
 void topic_hub::end(subscription& one, const failure& why) {
   one.topic_->session->deliver(one, end_item(why)); // [INV-TOPIC-5]
   remove(one, false);
@@ -143,6 +148,38 @@ key_layout topic_hub::follow(std::string_view region) {
     if (divided.contains(one))
       one->set_modulus(modulus_in(next, one->name().second));
   return known;
+}
+
+// -- moves --------------------------------------------------------------------
+
+proto::SavedHub topic_hub::save(const hub_session::member_saver& add) const {
+  proto::SavedHub out;
+  out.set_last_id(last_id_);
+  for (auto& [name, layout] : layouts_) {
+    auto& region = *out.add_regions();
+    region.mutable_name()->assign(name);
+    region.set_base(layout.base);
+    region.set_count(layout.count);
+    for (auto one = sessions_.lower_bound({name, 0});
+         one != sessions_.end() && one->first.first == name; ++one)
+      one->second.save(*region.add_sessions(), add);
+  }
+  return out;
+}
+
+void topic_hub::load(
+    proto::SavedHub& from,
+    const std::function<std::string_view(std::string_view)>& name_of,
+    const hub_session::member_loader& make) {
+  last_id_ = from.last_id();
+  for (auto& region : *from.mutable_regions()) {
+    auto name = name_of(region.name());
+    if (name.empty())
+      continue;
+    layouts_[name] = {region.base(), region.count()};
+    for (auto& session : *region.mutable_sessions())
+      session_of({name, session.partition()}).load(session, make);
+  }
 }
 
 // -- requests -----------------------------------------------------------------

@@ -14,12 +14,12 @@ namespace troupe::topics {
 /// An item of the kind END.
 proto::TopicItem end_item(const failure& why);
 
-/// The subscriptions of one node. All those of a partition share one session,
-/// so each publication crosses the link once.
+/// The subscriptions of one node, or of one partition actor. All those to one
+/// partition share a session, so each publication crosses the link once.
 ///
 /// In:         subscriptions, the results of requests, ticks.
 /// Out:        requests, and `hub_environment::deliver`.
-/// Invariants: [INV-TOPIC-1..2], [INV-TOPIC-5] in README.md.
+/// Invariants: [INV-TOPIC-1..2], [INV-TOPIC-5..6] in README.md.
 /// Threads:    none of its own.
 class topic_hub {
 public:
@@ -41,6 +41,8 @@ public:
   std::vector<removal> remove_actor(std::uint64_t actor, bool has_exited);
   /// For a subscriber that has skipped items: a gap, and then a new welcome.
   void renew(subscription& one);
+  /// Another welcome, in order with the publications and without a gap.
+  void repeat(subscription& one);
   /// Ends the subscriptions of a region, each with an item of the kind END.
   void end(std::string_view region, const failure& why);
 
@@ -61,6 +63,14 @@ public:
   void tick(time now);
   /// A tick is needed by then at the latest.
   time next_retry() const { return next_retry_; }
+
+  /// For the next owner of a partition. This hub must send nothing afterwards.
+  proto::SavedHub save(const hub_session::member_saver& add) const;
+  /// The hub must be new. `name_of` returns a region's name with a longer
+  /// lifetime, or nothing if the region is to be left out.
+  void load(proto::SavedHub& from,
+            const std::function<std::string_view(std::string_view)>& name_of,
+            const hub_session::member_loader& make);
 
 private:
   hub_session& session_of(const partition_name& name);

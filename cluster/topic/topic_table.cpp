@@ -122,7 +122,7 @@ void topic_table::poll(std::uint64_t ticket, session& in,
     release(in.items.pop_front()); // [INV-TOPIC-1]
   if (auto older = std::exchange(in.poll, ticket))
     respond(older, TopicAnswer::RETRY);
-  in.waited = {};
+  in.waited = in.absent = {};
   may_answer_ = may_answer_ || !in.items.empty() || !is_current(in);
 }
 
@@ -178,10 +178,12 @@ auto topic_table::end(session_map::iterator one) -> session_map::iterator {
 
 void topic_table::tick(time elapsed) {
   for (auto one = sessions_.begin(); one != sessions_.end();) {
-    auto waited = one->second.waited += elapsed;
-    may_answer_ = may_answer_ || waited >= poll_time;
-    bool has_ended = is_gone_({one->first, one->second.started})
-                     || (one->second.poll == 0 && waited >= session_lifetime);
+    auto& in = one->second;
+    node_start hub{one->first, in.started};
+    (in.poll == 0 && is_absent(hub) ? in.absent : in.waited) += elapsed;
+    may_answer_ = may_answer_ || in.waited >= poll_time;
+    bool has_ended = is_gone_(hub) || in.absent >= absent_session_lifetime
+                     || (in.poll == 0 && in.waited >= session_lifetime);
     one = has_ended ? end(one) : std::next(one);
   }
 }
@@ -190,7 +192,8 @@ void topic_table::end_stalled() {
   constexpr std::chrono::seconds patience{1};
   for (auto one = sessions_.begin(); one != sessions_.end();) {
     auto& in = one->second;
-    bool is_stalled = in.poll == 0 && !in.items.empty() && in.waited > patience;
+    bool is_stalled =
+        in.poll == 0 && !in.items.empty() && in.waited + in.absent > patience;
     one = is_stalled ? end(one) : std::next(one);
   }
 }

@@ -42,6 +42,9 @@ public:
         limits_(limits),
         subscribers_(std::move(cluster)) {}
 
+  /// Whether this hub is a partition's that does not run at the moment.
+  node_check is_absent = [](node_start) { return false; };
+
   subscriber_table& subscribers() { return subscribers_; }
   std::size_t queued_bytes() const { return queued_bytes_; }
   /// Counts those that had a subscriber.
@@ -115,6 +118,7 @@ private:
     fifo<item_ptr> items{};
     std::uint64_t poll = 0; // the ticket of the one that waits
     time waited{};          // since that poll, or else since the last answer
+    time absent{};          // since the last poll, and not part of `waited`
   };
   using session_map = std::map<node_id, session>;
 

@@ -222,6 +222,9 @@ TROUPE_CONDITION(
 TROUPE_CONDITION(region_unannounced, warning,
                  "the map does not have these regions of {node} yet: {regions}",
                  "wait; if this persists, check the node's log");
+TROUPE_CONDITION(region_refused, warning,
+                 "{node} does not host region {region}: {cause}",
+                 "change the program, and restart the node");
 TROUPE_CONDITION(region_unhosted, warning,
                  "region {region} is not hosted by any node",
                  "start a node that hosts it; or, to delete all its data: "

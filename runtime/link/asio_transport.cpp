@@ -321,9 +321,11 @@ void asio_transport::impl::on_hello(const std::shared_ptr<connection>& from,
     if (!is_passing(why.code))
       in_.refused({x.from.node, from->remote(), why});
   };
-  if (self == nullptr)
+  if (self == nullptr) {
+    in_.handler.on_early_hello(x.from);
     return no({refusal_code::not_ready,
                "this node has not joined a cluster yet; try again"});
+  }
   if (stopping_.load() && links_.find(x.from.node) == nullptr)
     return no({refusal_code::stopped, "this node is stopping"});
   if (auto why = check_hello(x, *self, in_.what.protocol))

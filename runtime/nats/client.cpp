@@ -183,8 +183,10 @@ basic_result<caf::actor, failure> client::outlet(node& by,
   if (auto why = letter_writer::problem_of(options))
     return why;
   auto to = open_publisher(outlet_tally::of(by, options.subject));
-  return caf::actor_cast<caf::actor>(make_plain_actor<jet_outlet>(
+  auto made = caf::actor_cast<caf::actor>(make_plain_actor<jet_outlet>(
       by.system(), std::move(to), std::move(options)));
+  outlet_tally::announce(by, made);
+  return made;
 }
 
 basic_result<sender, failure> client::publisher(const outlet_options& options) {

@@ -22,7 +22,7 @@ void jet_outlet::leave(parcel what) {
   letter one;
   if (auto why = write(what, one))
     return refuse(std::move(what.answer), why);
-  if (what.awaited)
+  if (what.awaited || what.is_stored)
     one.until = std::chrono::steady_clock::time_point::max();
   one.content.trace = std::move(what.trace);
   one.awaited = std::move(what.awaited);

@@ -9,25 +9,20 @@
 #include <troupe/runtime/log/regions_file.hpp>
 #include <troupe/runtime/log/temporary_directory.hpp>
 #include <troupe/runtime/logger.hpp>
+#include <troupe/runtime/node/default_directory.hpp>
 
 namespace troupe {
 
-failure open_directory(node_parts& node, bool hosts_durable) {
+failure open_directory(node_parts& node, bool keeps_state) {
   disk::when_out_of_descriptors(warn_of_no_descriptors);
-  node.data = node.options.data;
-  // With another directory it would replace itself, and lose what it keeps.
-  constexpr auto usual = "troupe-data";
-  bool keeps = hosts_durable
-               || (node.data.empty() && !node.options.name.empty()
-                   && node.options.name
-                          == disk::identity_file::name_in(
-                              disk::posix_file_system(), usual));
-  if (node.data.empty() && keeps) {
-    node.data = usual;
-    logger().warn("durable regions store their data in {}: set another "
-                  "directory with --data or node_options::data",
+  auto usual = node.options.data.empty()
+                   ? find_default_directory(node.options, keeps_state)
+                   : default_directory{};
+  node.data = usual.path.empty() ? node.options.data : usual.path;
+  if (!usual.path.empty())
+    logger().warn("this node keeps its data in {}: set another directory with "
+                  "--data or node_options::data",
                   std::filesystem::absolute(node.data).string());
-  }
   if (node.data.empty()) {
     auto made = disk::make_temporary_directory();
     if (!made)
@@ -50,6 +45,9 @@ failure open_directory(node_parts& node, bool hosts_durable) {
   node.directory = std::make_unique<disk::directory_lock>(std::move(*lock));
   if (auto mark = disk::check_copy_mark(node.directory->fs(), node.data); !mark)
     return {errc::foreign_node, mark.error().what, ""};
+  if (!usual.path.empty() && node.options.name.empty())
+    if (auto marked = mark_unnamed(node.data, node.options); !marked)
+      return from_disk(marked.error());
   disk::identity_file file{*node.directory};
   auto found = file.load();
   if (!found)
@@ -63,7 +61,7 @@ failure open_directory(node_parts& node, bool hosts_durable) {
               "start with that name, or choose an empty directory"};
   } else {
     node.identity.node_uuid = disk::random_uuid();
-    node.identity.name = node.options.name;
+    node.identity.name = usual.name.empty() ? node.options.name : usual.name;
     if (node.identity.name.empty())
       node.identity.name =
           "node-" + disk::to_string(node.identity.node_uuid).substr(0, 6);

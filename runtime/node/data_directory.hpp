@@ -5,7 +5,7 @@
 namespace troupe {
 
 /// Chooses and locks the node's directory, and reads or creates its identity.
-failure open_directory(node_parts& node, bool hosts_durable);
+failure open_directory(node_parts& node, bool keeps_state);
 
 /// Reads the log of the map. A founder's begins with the cluster's first map.
 failure recover_map_log(node_parts& node,

@@ -117,7 +117,13 @@ void graceful_shutdown::tell_of_unsaved(const departing& end) const {
   auto* kept = std::ranges::any_of(node_.mirror.regions(), is_durable)
                    ? "; durable partitions recover from their replicas"
                    : "";
-  if (end.kept > 0 && !end.last)
+  if (end.has_saved_alone)
+    logger().warn("{}: stopping without handing over its partitions{}; their "
+                  "states are saved in {}, and resume if this node returns "
+                  "before another one starts them{}",
+                  node_.name(), end.refused.empty() ? "" : ": " + end.refused,
+                  node_.data, kept);
+  else if (end.kept > 0 && !end.last)
     logger().warn(
         "{}: {} partitions that no other node took over stop with it{}",
         node_.name(), end.kept, kept);

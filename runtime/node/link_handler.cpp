@@ -168,6 +168,12 @@ void link_handler::on_refused(const link::refused_link& what) {
                    "check in 'troupectl nodes' whether it is a member"});
 }
 
+void link_handler::on_early_hello(const link::identity& peer) {
+  std::lock_guard guard{node_.mutex};
+  node_.early_caller = peer;
+  node_.changed.notify_all();
+}
+
 void link_handler::on_restored(const link::identity& peer) {
   logger().info("{}: the link to {} is back", node_.name(), peer.name);
 }

@@ -22,6 +22,7 @@ public:
   bool runs(const link::identity& who) override;
   bool is_up() override { return node_.mirror.state().joined; }
   void on_refused(const link::refused_link& what) override;
+  void on_early_hello(const link::identity& peer) override;
   void on_restored(const link::identity& peer) override;
   void on_malformed(std::string_view remote,
                     link::malformed_reason why) override;

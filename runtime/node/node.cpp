@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/runtime/logger.hpp>
 #include <troupe/runtime/node/node_impl.hpp>
@@ -142,6 +143,12 @@ void node::add_strategy(const std::string& name, placement_function place) {
   auto made = make_strategy(name, std::move(place));
   if (auto* strategy = std::get_if<placement_strategy_ptr>(&made))
     impl_->node_.strategies[name] = *strategy;
+}
+
+void outlet_tally::announce(node& by, const caf::actor& outlet) {
+  by.impl_->node_.actors->plane().add_outlet(
+      std::string{caf::actor_cast<troupe::outlet*>(outlet)->stable_name()},
+      outlet);
 }
 
 std::shared_ptr<outlet_tally> outlet_tally::of(node& by,

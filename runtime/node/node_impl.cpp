@@ -214,6 +214,27 @@ failure node::impl::check_regions() const {
   return {};
 }
 
+failure node::impl::check_new_regions() const {
+  std::lock_guard guard{regions_mutex_};
+  for (auto& [name, region] : regions_)
+    if (auto why = check_creation(region); why && !node_.mirror.find(name))
+      return {why.code, "region '" + name + "': " + why.detail, why.hint};
+  return {};
+}
+
+failure node::impl::check_late_region(const hosted_region& region) const {
+  if (region.needs_directory && lacks_directory())
+    return {errc::data_directory,
+            "it has a state, but this node deletes its data directory",
+            "spawn the region before the node starts, or set a directory with "
+            "--data or node_options::data"};
+  if (node_.phase == node_phase::started
+      && !node_.mirror.find(region.settings.name))
+    if (auto why = check_creation(region))
+      return why;
+  return check_region(region);
+}
+
 region node::impl::host(const std::string& name, region_options options,
                         partition_factory make) {
   hosted_region region;
@@ -226,7 +247,7 @@ region node::impl::host(const std::string& name, region_options options,
     return {name, node_.actors->plane().find(name)->router};
   bool is_late = node_.phase != node_phase::made; // else `start` checks it
   if (is_late && !flaw && region.hosts)
-    flaw = check_region(region);
+    flaw = check_late_region(region);
   // The map would refuse it too, but only when the first one is replaced.
   if (!flaw && was_hosted)
     if (auto there = node_.mirror.find(name);
@@ -247,23 +268,10 @@ region node::impl::host(const std::string& name, region_options options,
   regions_[name] = region; // as asked for
   flaws_[name] = flaw;
   region.settings.partitions = partitions;
-  if (node_.temporary && region.hosts && region.settings.durable())
-    logger().error(
-        "region '{}' is durable, but its local data is deleted when this node "
-        "stops: set a directory with --data or node_options::data, or spawn "
-        "the region before starting the node",
-        for_people(name));
+  region.state.lacks_directory = lacks_directory();
+  if (region.hosts)
+    node_.health.set_refusal(name, {});
   return {name, node_.actors->host(region).router};
-}
-
-void node::impl::refuse_region(const std::string& name, const failure& why) {
-  event out;
-  out.set_kind(proto::EVENT_KIND_REFUSED);
-  out.set_local(true);
-  out.set_time_ms(node_.view.time_ms());
-  out.set_region(name);
-  out.set_text(why.detail + "; " + why.hint);
-  node_.happened(out);
 }
 
 bool node::impl::hosts(const std::string& region) const {

@@ -31,7 +31,9 @@ public:
 
   region host(const std::string& name, region_options options,
               partition_factory make);
-  void refuse_region(const std::string& name, const failure& why);
+  void refuse_region(const std::string& name, const failure& why) {
+    observer_.region_refused(name, why.detail + "; " + why.hint);
+  }
   bool hosts(const std::string& region) const;
   void observe(std::function<void(const cluster_view&, const event&)> f);
 
@@ -43,11 +45,17 @@ private:
   void end_function_observers();
   failure check_region(const hosted_region& region) const;
   failure check_regions() const;
+  failure check_new_regions() const;
+  failure check_late_region(const hosted_region& region) const;
+  bool lacks_directory() const {
+    return node_.temporary && !node_.options.temporary_data;
+  }
   failure open_data();
   failure open_telemetry();
   void open_inquiries();
   failure open_links();
   failure open_http();
+  failure listen_for_members();
   failure enter_cluster();
   failure open_core();
   failure wait_until_joined();

@@ -15,6 +15,18 @@ void node_observer::plane_wakes() {
   node_.actors->tell(coordinator_wake{});
 }
 
+void node_observer::region_refused(const std::string& region,
+                                   const std::string& why) {
+  proto::Event out;
+  out.set_kind(proto::EVENT_KIND_REFUSED);
+  out.set_local(true);
+  out.set_time_ms(node_.view.time_ms());
+  out.set_region(region);
+  out.set_text(why);
+  node_.happened(out);
+  node_.health.set_refusal(region, why);
+}
+
 void node_observer::handler_failed(handler_failure what) {
   if (auto* region = node_.actors->plane().find(what.region))
     region->meter->count_errors(errc::handler_failed);

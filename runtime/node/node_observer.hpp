@@ -20,6 +20,8 @@ public:
   void feed_reported(const feed_report& news) override {
     node_.health.feeds.record(news);
   }
+  void region_refused(const std::string& region,
+                      const std::string& why) override;
   void callback_failed(const std::string& why) override;
   void local_only_type(const std::string& region,
                        const std::string& type) override;

@@ -52,7 +52,8 @@ struct node_parts {
 
   std::atomic<node_phase> phase{node_phase::made};
   mutable std::mutex mutex; // guards `broken`, and the creation of `entry`
-  std::condition_variable changed; // mirror, stop requests
+  std::condition_variable changed;            // mirror, stop requests
+  std::optional<link::identity> early_caller; // before this node had an id
   std::optional<failure> broken;
   std::vector<caf::actor> killed;  // by the coordinator, until it has ended
   std::atomic<int> stop_asked{-1}; // a node::stop_kind

@@ -74,6 +74,11 @@ failure node::impl::start() {
   }
   node_.health.start();
   node_.phase = node_phase::started;
+  // Only the map tells which regions are new. Others may have a state by now.
+  if (auto refusal = check_new_regions()) {
+    stop(stop_kind::drain);
+    return refusal;
+  }
   // It may have been told to restart since it is up.
   node_.actors->post(
       [this](coordinator_actor& c) { observer_.nodes_changed(c.core()); });
@@ -83,11 +88,10 @@ failure node::impl::start() {
 failure node::impl::open_data() {
   node_.boot_id = random_number();
   std::unique_lock guard{regions_mutex_};
-  bool hosts_durable = std::ranges::any_of(regions_, [](auto& kv) {
-    return kv.second.hosts && kv.second.settings.durable();
-  });
+  bool keeps_state = std::ranges::any_of(
+      regions_, [](auto& kv) { return kv.second.needs_directory; });
   guard.unlock();
-  return open_directory(node_, hosts_durable);
+  return open_directory(node_, keeps_state);
 }
 
 failure node::impl::open_telemetry() {
@@ -245,9 +249,34 @@ failure node::impl::open_http() {
   return {};
 }
 
+// A single node that has grown, and has lost its directory, would found a
+// second cluster. The members of the first dial its address at least once a
+// second.
+failure node::impl::listen_for_members() {
+  constexpr std::chrono::milliseconds patience{1300};
+  auto& options = node_.options;
+  if (node_.identity.node || !node_.identity.founding.empty()
+      || !options.join.empty() || options.listen.ends_with(":0"))
+    return {};
+  std::unique_lock guard{node_.mutex};
+  auto& member = node_.early_caller;
+  if (!node_.changed.wait_for(guard, patience, [&] { return !!member; }))
+    return {};
+  return {errc::foreign_node,
+          "node '" + for_people(member->name)
+              + "' knows this address as a member of its cluster, but the data "
+                "directory "
+              + node_.data + " is empty",
+          "start with the member's directory, or add --join "
+              + for_people(member->address)
+              + "; for a new cluster, listen on another address"};
+}
+
 failure node::impl::enter_cluster() {
   if (node_.http)
     node_.links->set_http_address(node_.http->url());
+  if (auto why = listen_for_members())
+    return why;
   return node_.entry->enter();
 }
 
@@ -359,8 +388,10 @@ failure node::impl::open_core() {
       c.relink();
     });
   std::lock_guard guard{regions_mutex_};
-  for (auto& [name, region] : regions_)
+  for (auto& [name, region] : regions_) {
+    region.state.lacks_directory = lacks_directory();
     node_.actors->host(region);
+  }
   return {};
 }
 

@@ -160,7 +160,6 @@ int detail::run_program(int argc, char** argv, const node_options* defaults,
   std::string name = argc > 0 ? argv[0] : "troupe";
   name.erase(0, name.rfind('/') + 1);
   auto options = defaults ? *defaults : node_options{};
-  options.insecure = false;
   auto invalid = read_options(options, argc, argv);
   for (std::string_view argument : std::vector(argv + (argc > 0), argv + argc))
     if (argument == "--help" || argument == "-h") {

@@ -39,7 +39,11 @@ failure read_settings(const std::string& name, const region_options& from,
   std::sort(to.roles.begin(), to.roles.end());
   to.keep_running = from.keep_running;
   to.overrun = from.overrun;
-  to.durability = from.durability;
+  to.durability = from.durability.value_or(
+      from.actor.is_durable ? durability::replicated : durability::none);
+  if (from.actor.is_durable && !to.durable())
+    return {errc::invalid_setting, "a durable_partition needs a durable region",
+            "leave out `durability`, or derive from typed_partition"};
   if (auto why = read_wishes(from.wants, to.wants))
     return why;
   if (auto why = wishes_beyond(to.wants, to.partitions))
@@ -66,9 +70,33 @@ failure read_region(const std::string& name, const region_options& from,
   to.on_exception = from.on_exception;
   to.standby = from.standby;
   to.api = from.api;
+  bool keeps =
+      !from.disposable && (from.actor.has_state || from.actor.has_timers);
+  bool is_stated =
+      from.durability || from.actor.is_durable || (from.disposable && to.hosts);
+  to.state = {.has_state = from.actor.has_state,
+              .is_disposable = from.disposable,
+              .choice = is_stated            ? durability_choice::stated
+                        : keeps || !to.hosts ? durability_choice::missing
+                                             : durability_choice::unstated};
+  // An explicit durability also covers the actors that use only hooks.
+  to.needs_directory = to.hosts
+                       && (to.settings.durable() || keeps
+                           || (from.durability && !from.disposable));
   if (from.only && !flaw)
     to.only = from.only->number();
   return flaw;
+}
+
+failure check_creation(const hosted_region& region) {
+  if (!region.hosts || region.state.choice != durability_choice::missing)
+    return {};
+  return {
+      errc::invalid_setting,
+      "its actor has a state or timers, so a new region needs a durability",
+      "add `.durability = troupe::durability::none` to its options if a crash "
+      "may lose them; to keep them, derive from troupe::durable_partition, "
+      "or add `.durability = troupe::durability::replicated`"};
 }
 
 failure check_settings(const region_settings& what, bool is_own_strategy) {

@@ -18,6 +18,9 @@ failure read_settings(const std::string& name, const region_options& from,
 failure read_region(const std::string& name, const region_options& from,
                     partition_factory make, hosted_region& to);
 
+/// Why this program may not create the region.
+failure check_creation(const hosted_region& region);
+
 /// Why no node can host a region with these settings. `is_own_strategy`: the
 /// program has added the one that they name.
 failure check_settings(const region_settings& what, bool is_own_strategy);

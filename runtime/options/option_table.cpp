@@ -139,6 +139,9 @@ const option_row rows[] = {
         "Server certificate for HTTP (PEM), instead of tls.cert"),
     row_of<&n::http_key>("http.key", "file", 0, 0, at_once,
                          "Private key of http.cert (PEM)"),
+    text_row<&n::temporary_data>(
+        "temporary_data", "true or false",
+        "Without data, keep even state in a directory that is deleted"),
     text_row<&n::insecure>(
         "insecure", "true or false",
         "Allow unauthenticated ports on non-loopback addresses"),

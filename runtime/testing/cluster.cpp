@@ -27,6 +27,9 @@ region cluster::host(const std::string& name, region_options options,
   if (!why)
     why = check_settings(region.settings,
                          impl_->strategies_.contains(options.strategy));
+  if (auto* map = impl_->newest_map();
+      !why && !impl_->regions_.contains(name) && !(map && map->region(name)))
+    why = check_creation(region);
   if (why)
     throw std::logic_error{"region '" + name + "': " + why.detail + "; "
                            + why.hint};

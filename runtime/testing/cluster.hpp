@@ -61,6 +61,10 @@ struct cluster_options {
   /// Refuses an untyped message or response that could not cross the network,
   /// even if it stays on its node. Typed regions always do.
   bool checks_local_messages = false;
+  /// After each function that RUNS, replays the durable partitions that have
+  /// handled messages, as `region::verify_replay` does. That creates more
+  /// actors, and calls `on_save`.
+  bool checks_replay = true;
 };
 
 /// A message that reached nobody.
@@ -118,8 +122,8 @@ private:
 /// Nodes are counted from 0; they are named n0, n1, ... Time stands still but
 /// in the functions that say so (RUNS).
 ///
-/// Errors:  `timed_out`, `refused`; std::out_of_range for what does not exist,
-///          std::logic_error for what makes no sense now.
+/// Errors:  `timed_out`, `refused`, `replay_mismatch`; std::out_of_range for
+///          what does not exist, std::logic_error for what makes no sense now.
 /// Threads: one. Not to be called from actors.
 class cluster : public entities::host_access<cluster> {
 public:

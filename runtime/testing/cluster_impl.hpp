@@ -85,12 +85,18 @@ public:
   message_books books(process& who);
   calls::call_port& port_of(std::size_t node); // cluster_calls.cpp
 
+  // -- checks (replay_check.cpp) ----------------------------------------------
+  /// Large partitions are checked less often, unless `all` is set.
+  void check_replays(bool all);
+
   std::string picture() const;
 
   // -- process_listener -------------------------------------------------------
   void happened(std::size_t node, const proto::Event& event) override;
   void lost_message(std::size_t node, dead_letter letter) override;
   void broken(std::size_t node, const failure& why) override;
+  void region_refused(const std::string& text) override { refusal_ = text; }
+  void handled(std::size_t node, partition_endpoint& actor) override;
 
   cluster_options options_;
   timeline time_;
@@ -112,6 +118,13 @@ public:
   std::vector<testing::lost_message> letters_;
   std::uint64_t trace_ = 0;
   bool running_ = false; // inside a step
+  std::string refusal_;  // of a region; it is thrown after the step
+  struct unchecked {
+    caf::weak_actor_ptr actor;
+    std::size_t messages = 0; // since its last check
+  };
+  std::map<std::pair<std::size_t, partition_key>, unchecked> unchecked_;
+  std::map<partition_key, std::size_t> replayed_bytes_; // in the last check
 
 private:
   void go_on_stopping();

@@ -76,8 +76,12 @@ bool cluster::impl::run_while(const std::function<bool()>& goes_on,
   auto instant = time_.now();
   std::size_t steps = 0;
   while (goes_on()) {
-    if (!step(until))
+    if (!step(until)) {
+      check_replays(false);
       return !goes_on();
+    }
+    if (!refusal_.empty())
+      throw std::logic_error{std::exchange(refusal_, {})};
     go_on_stopping();
     if (time_.now() != std::exchange(instant, time_.now()))
       steps = 0;
@@ -86,6 +90,7 @@ bool cluster::impl::run_while(const std::function<bool()>& goes_on,
                       "time passes\n"
                       + picture()};
   }
+  check_replays(false);
   return true;
 }
 
@@ -224,7 +229,7 @@ void cluster::impl::settle() {
     for (auto& m : machines_)
       if (m->running)
         (void)books(*m->running); // they add up
-    return;
+    return check_replays(true);
   }
 }
 

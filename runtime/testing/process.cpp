@@ -72,6 +72,9 @@ process::~process() {
 
 void process::start(const std::map<std::string, hosted_region>& regions,
                     node_recovered recovered) {
+  plane().on_handled = [this](auto& actor) {
+    listener_.handled(index_, actor);
+  };
   for (auto& [name, region] : regions) // there before the first message
     plane().region(name, region.settings.partitions);
   link::identity self;

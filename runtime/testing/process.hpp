@@ -30,6 +30,9 @@ public:
   virtual void happened(std::size_t node, const proto::Event& event) = 0;
   virtual void lost_message(std::size_t node, dead_letter letter) = 0;
   virtual void broken(std::size_t node, const failure& why) = 0;
+  virtual void region_refused(const std::string& text) = 0;
+  /// A durable partition has handled a message.
+  virtual void handled(std::size_t node, partition_endpoint& actor) = 0;
 };
 
 /// One start of a node: the real actor system, data plane and coordinator, on
@@ -103,6 +106,10 @@ public:
   // -- plane_listener ---------------------------------------------------------
   void lost_message(dead_letter letter) override;
   void handler_failed(handler_failure what) override;
+  void region_refused(const std::string& region,
+                      const std::string& why) override {
+    listener_.region_refused("region '" + region + "': " + why);
+  }
   void callback_failed(const std::string& why) override;
   void plane_wakes() override;
 

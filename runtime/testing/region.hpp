@@ -171,8 +171,7 @@ typed_region<typename Actor::declaration>
 cluster::spawn_region(region_options options, Ts... xs) {
   using declared = typename Actor::declaration;
   return typed_region<declared>{host(
-      declared::name,
-      troupe::detail::declared_options<declared>(std::move(options)),
+      declared::name, troupe::detail::hosted_options<Actor>(std::move(options)),
       troupe::detail::make_typed_factory<Actor>(
           troupe::detail::handled_messages<declared>{}, std::move(xs)...))};
 }
@@ -180,7 +179,9 @@ cluster::spawn_region(region_options options, Ts... xs) {
 template <troupe::detail::partition_function F>
 region cluster::spawn_region(const std::string& name, F f,
                              region_options options) {
-  return host(name, std::move(options),
+  return host(name,
+              troupe::detail::options_for<troupe::detail::self_of<F>>(
+                  std::move(options)),
               troupe::detail::make_partition_factory(std::move(f)));
 }
 
@@ -189,7 +190,7 @@ requires(!troupe::detail::typed_partition_class<Actor>)
     region cluster::spawn_region(const std::string& name,
                                  region_options options, Ts... xs) {
   return host(
-      name, std::move(options),
+      name, troupe::detail::options_for<Actor>(std::move(options)),
       troupe::detail::make_partition_class_factory<Actor>(std::move(xs)...));
 }
 

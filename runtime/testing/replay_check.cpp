@@ -1,4 +1,6 @@
 // Compares the state of durable partitions with the replay of their logs.
+#include <algorithm>
+#include <array>
 #include <future>
 
 #include <google/protobuf/util/message_differencer.h>
@@ -19,36 +21,44 @@ std::string snapshot_of(partition_runtime& actor) {
   return actor.own_hooks().save();
 }
 
-// Returns the live snapshot and the replayed one. The second actor is a
-// standby, so its messages are never sent.
-std::pair<std::string, std::string>
-snapshots_of(cluster::impl& all, process& owner, partition_key key, epoch at) {
-  auto found = std::make_shared<std::optional<caf::actor>>();
-  owner.post([=](coordinator_actor& self) { *found = self.find(key, at); });
-  all.run_until([&] { return found->value_or(nullptr) != nullptr; }, {},
-                "the partition did not run");
-  auto& live = partition_runtime::of(**found);
-  all.run_until([&] { return live.is_committed(); }, {},
-                "the partition did not commit its events");
-  auto current = snapshot_of(live);
-  auto stored = owner.store().load(key).state.value();
-
+// The second actor is a standby, so its messages are never sent. No other actor
+// runs meanwhile, and no time passes.
+std::string replay(cluster::impl& all, process& owner, partition_runtime& live,
+                   const partition_state& stored) {
   auto copy = all.regions_.at(live.region().name)
-                  .make(owner.system(), {&live.region(), key, {}, {}});
+                  .make(owner.system(), {&live.region(), live.key(), {}, {}});
   auto& standby = partition_runtime::of(copy);
-  auto replay =
+  auto task =
       std::make_shared<std::packaged_task<std::string()>>([&standby, stored] {
         replication::recovery{standby}.load(stored);
         return snapshot_of(standby);
       });
   standby.mailbox.post(
-      {partition_control::kind::standby_task, [replay] { (*replay)(); }});
+      {partition_control::kind::standby_task, [task] { (*task)(); }});
   standby.life.stand_down();
-  all.run_until([&] { return standby.is_gone(); }, {},
-                "the replay did not end");
-  auto result = replay->get_future();
-  replay->reset(); // `get` throws instead of waiting if the task never ran
-  return {current, result.get()};
+  virtual_scheduler::of(owner.system()).run_alone(&standby.actor());
+  auto result = task->get_future();
+  task->reset(); // `get` throws instead of waiting if the task never ran
+  return result.get();
+}
+
+// Equal states can have snapshots in different orders, as with hash maps.
+bool have_same_bytes(std::string_view one, std::string_view other) {
+  std::array<std::ptrdiff_t, 256> balance{};
+  for (unsigned char byte : one)
+    ++balance[byte];
+  for (unsigned char byte : other)
+    --balance[byte];
+  return balance == decltype(balance){};
+}
+
+[[noreturn]] void throw_mismatch(const partition_runtime& of,
+                                 const std::string& text) {
+  throw replay_mismatch{"a crash would change partition "
+                        + std::to_string(of.key().partition) + " of "
+                        + of.region().name + ": " + text
+                        + "; change durable state only in apply or on_event, "
+                          "and only from the event's data"};
 }
 
 std::string difference_of(const std::string& live, const std::string& replayed,
@@ -83,13 +93,80 @@ void region::compare_replays(const google::protobuf::Message* type) const {
     auto node = owner(p);
     if (!node)
       continue;
-    auto [live, replayed] =
-        snapshots_of(*all_, all_->live(*node), {id, p}, epoch(p));
-    if (auto text = difference_of(live, replayed, type); !text.empty())
-      throw replay_mismatch{"a crash would change partition "
-                            + std::to_string(p) + " of " + name_ + ": " + text
-                            + "; change durable state only in on_event, and "
-                              "only from the event's data"};
+    auto& host = all_->live(*node);
+    auto found = std::make_shared<std::optional<caf::actor>>();
+    host.post([found, key = partition_key{id, p}, at = epoch(p)](
+                  coordinator_actor& self) { *found = self.find(key, at); });
+    all_->run_until([&] { return found->value_or(nullptr) != nullptr; }, {},
+                    "the partition did not run");
+    auto& live = partition_runtime::of(**found);
+    all_->run_until([&] { return live.is_committed(); }, {},
+                    "the partition did not commit its events");
+    auto current = snapshot_of(live);
+    auto stored = host.store().load(live.key()).state.value();
+    if (auto text = difference_of(current, replay(*all_, host, live, stored),
+                                  type ? type : live.hooks()->state_type);
+        !text.empty())
+      throw_mismatch(live, text);
+  }
+}
+
+// -- by default ---------------------------------------------------------------
+
+// Entities have checks of their own.
+void cluster::impl::handled(std::size_t node, partition_endpoint& actor) {
+  auto& region = actor.region();
+  auto hosted = regions_.find(region.name);
+  if (!options_.checks_replay || region.state.is_disposable
+      || hosted == regions_.end() || hosted->second.settings.entities)
+    return;
+  auto& one = unchecked_[{node, actor.key()}];
+  one.actor = caf::weak_actor_ptr{actor.address()};
+  ++one.messages;
+}
+
+// A failure of `on_save` or of a disk is none of the replay.
+void cluster::impl::check_replays(bool all) {
+  constexpr std::size_t bytes_per_message = 512;
+  for (auto next = unchecked_.begin(); next != unchecked_.end();) {
+    auto [node, key] = next->first;
+    auto actor = next->second.actor.lock();
+    auto* live = actor ? &partition_runtime::of(actor) : nullptr;
+    auto& owner = machines_[node]->running;
+    if (!live || live->is_gone() || !owner || !live->own_hooks().save) {
+      next = unchecked_.erase(next);
+      continue;
+    }
+    if (live->life.state() != life_state::running || live->buffers_output()
+        || owner->paused()
+        || (!all
+            && next->second.messages * bytes_per_message
+                   < replayed_bytes_[key])) {
+      ++next;
+      continue;
+    }
+    next = unchecked_.erase(next);
+    auto stored = owner->store().load(key).state;
+    std::string current;
+    try {
+      current = snapshot_of(*live);
+    } catch (...) {
+      continue;
+    }
+    if (!stored || !stored->present)
+      continue;
+    replayed_bytes_[key] = stored->bytes->size();
+    std::string replayed;
+    try {
+      replayed = replay(*this, *owner, *live, *stored);
+    } catch (const std::exception& error) {
+      throw_mismatch(*live, std::string{"its replay fails: "} + error.what());
+    }
+    auto* type = live->hooks()->state_type;
+    if (!type && have_same_bytes(current, replayed))
+      continue;
+    if (auto text = difference_of(current, replayed, type); !text.empty())
+      throw_mismatch(*live, text);
   }
 }
 

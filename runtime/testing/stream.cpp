@@ -108,7 +108,10 @@ stream::stream(cluster& in, const std::string& name, const region& to,
                       }};
         return in.spawn_region<feed_reader>(
             feed::reader_region{to.name(), name}.name(),
-            {.partitions = 1, .durability = durability::replicated}, setup);
+            {.partitions = 1,
+             .durability = durability::replicated,
+             .disposable = true},
+            setup);
       }()) {
 }
 

@@ -46,6 +46,12 @@ caf::actor_id virtual_scheduler::run_one(std::size_t which) {
   return run_first();
 }
 
+void virtual_scheduler::run_alone(const caf::resumable* actor) {
+  for (auto job = jobs.begin();
+       (job = std::ranges::find(jobs, actor)) != jobs.end();)
+    run_one(static_cast<std::size_t>(job - jobs.begin()));
+}
+
 // An actor is woken where the sender runs, also one of another node.
 caf::actor_id virtual_scheduler::run_first() {
   auto id = note(jobs.front());

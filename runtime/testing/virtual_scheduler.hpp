@@ -32,6 +32,8 @@ public:
   std::size_t ready() const { return jobs.size(); }
   /// Lets the one at `which` take one message. Returns its id.
   caf::actor_id run_one(std::size_t which);
+  /// Runs only this actor, until it has nothing to do.
+  void run_alone(const caf::resumable* actor);
 
   std::optional<boot_time> next_timeout();
   void set_time(boot_time now);

@@ -1,6 +1,9 @@
 #include <troupe/runtime/typed/typed_handlers.hpp>
 
+#include <exception>
+
 #include <troupe/actors/partition/partition_runtime.hpp>
+#include <troupe/actors/partition/registrations.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::detail {
@@ -26,17 +29,29 @@ void begin_wait(partition& self, suspended_handler& handler,
   handler.is_waiting = true;
   if (auto& command = request_scope::current()->request.command)
     command->is_in_task = true;
+  if (auto timer = request_scope::current()->request.timer)
+    partition_runtime::of(self).registered()->timers.handler_waits(timer);
 }
 
 void end_wait(partition& self, suspended_handler& handler,
-              const std::shared_ptr<open_command>& command, bool has_failed) {
+              const request_context& request, bool has_failed) {
   auto& runtime = partition_runtime::of(self);
+  auto& command = request.command;
   handler.is_waiting = false;
   if (auto* turns = runtime.turns()) // none: the actor has ended
     turns->end_wait(handler.turn, !has_failed);
   if (command && !runtime.mailbox.has_quit()) {
     command->is_in_task = false;
     runtime.commands()->handler_ended(command, has_failed);
+  }
+  if (request.timer != 0 && !runtime.mailbox.has_quit()) {
+    using outcome = timer_driver::outcome;
+    auto* scope = request_scope::current();
+    bool is_rejected = scope && scope->request.is_rejected;
+    runtime.registered()->timers.handler_ended(
+        request.timer, std::uncaught_exceptions() > 0 ? outcome::exception
+                       : has_failed && !is_rejected   ? outcome::error
+                                                      : outcome::success);
   }
 }
 
@@ -83,12 +98,16 @@ recipient current_recipient(partition& self) {
                                                           : recipient::nobody;
 }
 
-// A rejection is final, so a stream must go on with its next message.
+// A rejection is final, so a stream must divert it or go on with its next
+// message.
 caf::message response_for(partition& self, const handled_message& message,
                           const call_error& error) {
   auto& runtime = partition_runtime::of(self);
-  request_scope::current()->request.has_failed = true;
-  if (error.code() == errc::rejected && message.to != recipient::caller) {
+  auto& request = request_scope::current()->request;
+  request.has_failed = true;
+  request.is_rejected = error.code() == errc::rejected;
+  if (request.is_rejected && message.to != recipient::caller
+      && !(self.place() && self.place()->diverts)) {
     runtime.plane().refusals().drop_unaccepted(
         {self.region(), self.number(),
          std::string{message.key.substr(0, key_shown_max)}, errc::rejected,

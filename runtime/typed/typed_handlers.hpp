@@ -58,16 +58,7 @@ void resume_stream_message(partition& self, const stream_progress& progress);
 void begin_wait(partition& self, suspended_handler& handler,
                 std::string_view key, std::string_view type);
 void end_wait(partition& self, suspended_handler& handler,
-              const std::shared_ptr<open_command>& command, bool has_failed);
-
-template <class Actor, class M>
-decltype(auto) call_handler(Actor& self, const std::string& key,
-                            const M& message) {
-  if constexpr (calls::singleton<typename Actor::declaration>)
-    return self.on(message);
-  else
-    return self.on(key, message);
-}
+              const request_context& request, bool has_failed);
 
 template <class Reply>
 caf::message response_for(partition& self, const handled_message& message,
@@ -104,6 +95,7 @@ public:
       return finish();
     wait(self_.make_response_promise());
     command_ = request_scope::current()->request.command;
+    timer_ = request_scope::current()->request.timer;
     begin_wait(self_, *this, key_, calls::name_of<M>());
     return caf::delegated<caf::message>{};
   }
@@ -141,7 +133,8 @@ private:
 
   void end(bool has_failed) {
     if (is_waiting)
-      end_wait(self_, *this, command_, has_failed);
+      end_wait(self_, *this, {.timer = timer_, .command = command_},
+               has_failed);
   }
 
   void wait(caf::response_promise promise) {
@@ -156,6 +149,7 @@ private:
   rare<proto::TopicJoin> join_; // if the message is a request to subscribe
   caf::response_promise promise_;
   std::shared_ptr<open_command> command_;
+  std::uint64_t timer_ = 0;
   std::unique_ptr<stream_progress> progress_;
   std::optional<task<Reply>> task_;
 };

@@ -1,30 +1,20 @@
 #pragma once
 
-#include <array>
 #include <span>
 #include <stdexcept>
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include <caf/message_handler.hpp>
 
 #include <troupe/runtime/region.hpp>
+#include <troupe/runtime/typed/durable_partition.hpp>
 #include <troupe/runtime/typed/typed_handlers.hpp>
 
 /// Checks a `typed_partition` against its declaration, and hosts it.
 namespace troupe::detail {
-
-template <class Actor, class M>
-concept has_keyed_handler = requires(Actor& self, const std::string& key,
-                                     const M& message) {
-  self.on(key, message);
-};
-
-template <class Actor, class M>
-concept has_keyless_handler = requires(Actor& self, const M& message) {
-  self.on(message);
-};
 
 template <class Result, class Reply>
 concept handler_result = std::is_same_v<Result, Reply> || std::is_same_v<
@@ -34,12 +24,6 @@ concept handler_result = std::is_same_v<Result, Reply> || std::is_same_v<
         is_same_v<Result, caf::typed_response_promise<Reply>> ||(
             std::is_void_v<Reply>&&
                 std::is_same_v<Result, caf::response_promise>);
-
-template <class Actor, class M>
-inline constexpr bool has_handler =
-    calls::singleton<typename Actor::declaration>
-        ? has_keyless_handler<Actor, M>
-        : has_keyed_handler<Actor, M>;
 
 template <class Actor, class Signature>
 constexpr bool check_handler() {
@@ -106,23 +90,61 @@ void tell_presence(Actor& self, const proto::PresenceChange& change) {
   }
 }
 
-template <class Actor, class Signature>
+template <class Actor, class Signature, bool TakesTimers = true>
 handler_traits traits_of_handler() {
   using traits = calls::signature_traits<Signature>;
   using message = typename traits::request;
   using result = std::remove_cvref_t<decltype(call_handler(
       std::declval<Actor&>(), {}, std::declval<const message&>()))>;
-  return {calls::name_of<message>(),
-          kind_of_result<typename traits::reply, result>,
-          calls::is_listed<message, typename Actor::interleaves>};
+  handler_traits out{calls::name_of<message>(),
+                     kind_of_result<typename traits::reply, result>,
+                     calls::is_listed<message, typename Actor::interleaves>};
+  if constexpr (TakesTimers)
+    out.run = [](partition& self, const std::string& key,
+                 const google::protobuf::Message& x) {
+      (void)run_handler<typename traits::reply>(static_cast<Actor&>(self), key,
+                                                static_cast<const message&>(x));
+    };
+  return out;
 }
 
-template <class R, class... Ms>
+/// Finds the handlers that only timers reach.
+template <class Actor>
+struct timer_finder {
+  using entry = handler_traits (*)();
+
+  template <class M>
+  static constexpr bool
+      takes = has_timer_handler<Actor, M>()
+              && !calls::declares<typename Actor::declaration, M>;
+  template <class M>
+  static handler_traits describe() {
+    return traits_of_handler<Actor, void(M)>();
+  }
+
+  static void add_all(std::vector<handler_traits>& to) {
+    using probe = overload_probe<timer_finder>;
+    if constexpr (calls::singleton<typename Actor::declaration>)
+      (void) requires(Actor & x) {
+        x.on({probe{}});
+      };
+    else
+      (void) requires(Actor & x, const std::string& k) {
+        x.on(k, {probe{}});
+      };
+    for (auto describe : overloads_of<timer_finder>())
+      to.push_back(describe());
+  }
+};
+
+template <class Actor, class... Ms>
 constexpr bool are_handled(messages<Ms...>) {
-  return ((
-      calls::declares<
-          R,
-          Ms> || !std::is_same_v<calls::welcome_of<R, Ms>, calls::invalid_reply>)&&...);
+  using R = typename Actor::declaration;
+  return (
+      (calls::declares<
+           R,
+           Ms> || !std::is_same_v<calls::welcome_of<R, Ms>, calls::invalid_reply> || has_timer_handler<Actor, Ms>())
+      && ...);
 }
 
 /// The class that is spawned: the user's, with the declared handlers.
@@ -138,6 +160,8 @@ public:
     if (calls::singleton<typename Actor::declaration> && this->number() != 0)
       throw std::logic_error{"a singleton has one partition: set its count "
                              "back with troupectl region --partitions 1"};
+    if constexpr (requires { typename Actor::durable_state; })
+      event_finder<Actor>::register_all(*this);
   }
 
   caf::behavior make_behavior() override {
@@ -150,15 +174,16 @@ public:
 private:
   using subscriptions = calls::subscriptions_of<typename Actor::declaration>;
   static_assert(
-      are_handled<typename Actor::declaration>(typename Actor::interleaves{}),
+      are_handled<Actor>(typename Actor::interleaves{}),
       "`interleaves` must list message types that the region declares");
 
   std::span<const handler_traits> declared_handlers() const override {
     static const auto all = []<class... More>(messages<More...>) {
-      return std::array<handler_traits,
-                        sizeof...(Signatures) + sizeof...(More)>{
+      std::vector<handler_traits> out{
           traits_of_handler<Actor, Signatures>()...,
-          traits_of_handler<Actor, More>()...};
+          traits_of_handler<Actor, More, false>()...};
+      timer_finder<Actor>::add_all(out);
+      return out;
     }(subscriptions{});
     return all;
   }
@@ -205,6 +230,15 @@ region_options declared_options(region_options options) {
     options.api = &calls::declaration<R>::api();
   if (calls::singleton<R>)
     options.partitions = 1;
+  return options;
+}
+
+/// The same for a node that hosts it with this actor.
+template <class Actor>
+region_options hosted_options(region_options options) {
+  options = options_for<Actor>(
+      declared_options<typename Actor::declaration>(std::move(options)));
+  options.actor.has_timers = has_timers<Actor>;
   return options;
 }
 

@@ -1,27 +1,10 @@
 #include <troupe/runtime/typed/typed_partition.hpp>
 
-#include <caf/local_actor.hpp>
-#include <caf/make_actor.hpp>
+#include <stdexcept>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/plane/voucher.hpp>
 
 namespace troupe::detail {
-
-namespace {
-
-/// CAF's promise needs a local actor, but only reads its scheduler context.
-class promise_anchor final : public caf::local_actor {
-public:
-  using local_actor::local_actor;
-
-  using abstract_actor::enqueue;
-  void enqueue(caf::mailbox_element_ptr, caf::execution_unit*) override {}
-  void launch(caf::execution_unit*, bool, bool) override {}
-  void on_destroy() override {}
-};
-
-} // namespace
 
 calls::call_port& ask_port_of(partition& self) {
   return partition_runtime::of(self).plane().asks();
@@ -41,17 +24,10 @@ caf::actor resolve_in(const partition& self, const Address& address) {
       partition_runtime::of(self).plane().addresses().resolve(address));
 }
 
-// Otherwise a promise in a member would keep the ended actor, its state and the
-// caller alive forever. The response to a direct request needs the actor.
-caf::strong_actor_ptr detach_promise(partition& self) {
-  auto* owed = voucher::in(*self.current_mailbox_element());
-  if (!owed || voucher::is_direct(*owed)
-      || voucher::issuer(*owed) != self.ctrl())
-    return self.ctrl();
-  voucher::weaken(*owed);
-  caf::actor_config config;
-  return caf::make_actor<promise_anchor, caf::strong_actor_ptr>(
-      caf::invalid_actor_id, self.node(), &self.home_system(), config);
+// Before the start, the stored events have not been applied yet.
+void check_may_persist(const partition& self) {
+  if (!partition_runtime::of(self).life.has_loaded())
+    throw std::logic_error{"persist is possible from on_start on"};
 }
 
 } // namespace troupe::detail

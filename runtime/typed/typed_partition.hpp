@@ -1,5 +1,9 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
+#include <stdexcept>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -10,6 +14,7 @@
 #include <troupe/runtime/call/task.hpp>
 #include <troupe/runtime/typed/subscriber_access.hpp>
 #include <troupe/runtime/typed/typed_publisher.hpp>
+#include <troupe/runtime/typed/typed_timers.hpp>
 
 namespace troupe {
 
@@ -19,9 +24,49 @@ calls::call_port& ask_port_of(partition& self);
 subscription_port& subscription_port_of(partition& self);
 Address address_in(const partition& self, const any_actor& actor);
 caf::actor resolve_in(const partition& self, const Address& address);
-/// Prepares the current message for a promise that does not keep `self` alive.
-/// Returns the actor that the promise holds instead.
-caf::strong_actor_ptr detach_promise(partition& self);
+void check_may_persist(const partition& self);
+
+template <class Actor, class M>
+concept has_keyed_handler = requires(Actor& self, const std::string& key,
+                                     const M& message) {
+  self.on(key, message);
+};
+
+template <class Actor, class M>
+concept has_keyless_handler = requires(Actor& self, const M& message) {
+  self.on(message);
+};
+
+template <class Actor, class M>
+inline constexpr bool has_handler =
+    calls::singleton<typename Actor::declaration>
+        ? has_keyless_handler<Actor, M>
+        : has_keyed_handler<Actor, M>;
+
+template <class Actor, class M>
+decltype(auto) call_handler(Actor& self, const std::string& key,
+                            const M& message) {
+  if constexpr (calls::singleton<typename Actor::declaration>)
+    return self.on(message);
+  else
+    return self.on(key, message);
+}
+
+template <class Actor, class M>
+using result_of_handler = std::remove_cvref_t<decltype(call_handler(
+    std::declval<Actor&>(), {}, std::declval<const M&>()))>;
+
+template <class Actor, class M>
+constexpr bool has_timer_handler() {
+  if constexpr (!calls::protobuf_message<M> || !has_handler<Actor, M>) {
+    return false;
+  } else {
+    using result = result_of_handler<Actor, M>;
+    return calls::declares<
+               typename Actor::declaration,
+               M> || std::is_void_v<result> || std::is_same_v<result, reply<void>> || std::is_same_v<result, task<void>>;
+  }
+}
 
 template <class State>
 struct partition_with : std::type_identity<stateful_partition<State>> {};
@@ -31,7 +76,8 @@ struct partition_with<void> : std::type_identity<partition> {};
 } // namespace detail
 
 /// The base of the partition actors of a typed region. `R` is the region's
-/// declaration. With a `State`, the class is a `stateful_partition`.
+/// declaration. With a `State`, the class is a `stateful_partition`. For a
+/// state that survives crashes, derive from `durable_partition`.
 ///
 /// For each `Reply(Message)` in `R::api`, the class needs a public
 ///
@@ -67,19 +113,6 @@ public:
   typed_partition(caf::actor_config& cfg, partition_context context)
       : base(cfg, std::move(context)) {}
 
-  /// As in CAF, but a member may hold the promise when the actor ends.
-  template <class... Ts>
-  typename caf::detail::make_response_promise_helper<Ts...>::type
-  make_response_promise() {
-    auto* request = this->current_mailbox_element();
-    if (!request || request->mid.is_answered())
-      return {};
-    return {detail::detach_promise(*this), *request};
-  }
-  caf::response_promise make_response_promise() {
-    return make_response_promise<caf::response_promise>();
-  }
-
   /// Prepares a call to an entity type that this node hosts or proxies. Needs
   /// <troupe/entity.hpp>.
   template <class E, class M>
@@ -95,6 +128,58 @@ public:
   errc tell(std::string_view key, const M& message) {
     auto [port, actor] = asks();
     return port.start(entities::typed_api<E>::actor_call(actor, key, message));
+  }
+
+  // -- timers; a singleton passes no key --------------------------------------
+  //
+  // A timer moves with the partition. In a durable region it commits with the
+  // handler that sets it, and survives crashes.
+
+  /// The cluster time.
+  detail::timer_time now() const { return detail::cluster_now(*this); }
+  /// Runs `on(key, message)` once, at or after that time, in the key's turn.
+  /// Replaces the key's timer of the same name. The type need not be in `api`;
+  /// then its handler returns `void`, `reply<void>` or `task<void>`.
+  template <class Self, class M>
+  void set_timer(this Self& self, std::string_view key, std::string_view name,
+                 detail::timer_time at, const M& message) {
+    add_timer(self, key, name, at, {}, message);
+  }
+  template <class Self, class M>
+  void set_timer(this Self& self, std::string_view key, std::string_view name,
+                 std::chrono::milliseconds delay, const M& message) {
+    add_timer(self, key, name, detail::cluster_now(self) + bounded(delay), {},
+              message);
+  }
+  /// Fires after each period. Periods missed in an outage fire once together.
+  /// Set again in `on_start` with the same period, it keeps its phase.
+  template <class Self, class M>
+  void set_repeating_timer(this Self& self, std::string_view key,
+                           std::string_view name,
+                           std::chrono::milliseconds period, const M& message) {
+    if (period.count() <= 0)
+      throw std::invalid_argument{"the period of a timer must be positive"};
+    add_timer(self, key, name, detail::cluster_now(self) + bounded(period),
+              bounded(period), message);
+  }
+  void cancel_timer(std::string_view key, std::string_view name) {
+    detail::set_timer(*this, key, name, {}, {}, nullptr);
+  }
+
+  template <class Self, class When, class M>
+  requires calls::singleton<R>
+  void set_timer(this Self& self, std::string_view name, When when,
+                 const M& message) {
+    self.set_timer({}, name, when, message);
+  }
+  template <class Self, class M>
+  requires calls::singleton<R>
+  void set_repeating_timer(this Self& self, std::string_view name,
+                           std::chrono::milliseconds period, const M& message) {
+    self.set_repeating_timer({}, name, period, message);
+  }
+  void cancel_timer(std::string_view name) requires calls::singleton<R> {
+    cancel_timer({}, name);
   }
 
   // -- publishing; a singleton passes no key ----------------------------------
@@ -153,6 +238,24 @@ public:
 private:
   friend calls::ask_access<typed_partition>;
   friend detail::subscriber_access<typed_partition>;
+
+  static std::chrono::milliseconds bounded(std::chrono::milliseconds span) {
+    return std::clamp<std::chrono::milliseconds>(span, {},
+                                                 std::chrono::years{1000});
+  }
+
+  template <class Self, class M>
+  static void add_timer(Self& self, std::string_view key, std::string_view name,
+                        detail::timer_time due,
+                        std::chrono::milliseconds period, const M& message) {
+    static_assert(!std::is_const_v<Self>, "a const handler cannot set a timer");
+    static_assert(detail::has_timer_handler<Self, M>(),
+                  "a timer's message needs a public on(const std::string& key, "
+                  "const Message&), without the key in a singleton, that is in "
+                  "`api` or returns void, reply<void> or task<void>");
+    (void)&detail::marks_timers<Self>;
+    detail::set_timer(self, key, name, due, period, &message);
+  }
 
   subscription_port& subscriptions() {
     return detail::subscription_port_of(*this);

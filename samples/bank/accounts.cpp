@@ -27,7 +27,36 @@ bank::Balance accounts::balance(const std::string& who) const {
   return out;
 }
 
-std::string accounts::save() const {
+void accounts::apply(const std::string& who, const bank::Came& event) {
+  auto& to = all[who];
+  to.cents += event.cents();
+  to.known.insert(event.id());
+}
+
+void accounts::apply(const std::string& who, const bank::Left& event) {
+  auto& from = all[who];
+  from.cents -= event.cents();
+  from.known.insert(event.id());
+  auto& letter = letters[{who, event.id()}];
+  letter.set_from(who);
+  *letter.mutable_what() = event;
+}
+
+void accounts::apply(const std::string& who, const bank::Letter& letter) {
+  auto& to = all[who];
+  to.cents += letter.what().cents();
+  to.received.insert(name_of(letter));
+}
+
+void accounts::apply(const std::string& who, const bank::Declined& event) {
+  all[who].declined.insert(event.id());
+}
+
+void accounts::apply(const std::string& who, const bank::Arrived& event) {
+  letters.erase({who, event.id()});
+}
+
+bank::State accounts::save() const {
   bank::State out;
   for (auto& [name, has] : all) {
     auto& row = *out.add_accounts();
@@ -45,11 +74,10 @@ std::string accounts::save() const {
   }
   for (auto& [name, letter] : letters)
     *out.add_letters() = letter;
-  return troupe::pack_state(out);
+  return out;
 }
 
-void accounts::load(std::string_view bytes) {
-  auto in = troupe::unpack_state<bank::State>(bytes);
+void accounts::load(const bank::State& in) {
   for (auto& row : in.accounts()) {
     auto& has = all[row.name()];
     has.cents = row.cents();
@@ -91,43 +119,12 @@ std::optional<troupe::reject> flaw_of(const bank::Transfer& what) {
 } // namespace
 
 caf::behavior bank_actor::make_behavior() {
-  register_events();
-  on_save([this] { return state.save(); });
-  on_load([this](std::string_view bytes) { state.load(bytes); });
   on_start([this](troupe::epoch) {
     for (auto& [name, letter] : state.letters)
       send(this, letter);
   });
   // Without a key, a letter is the actor's reminder to itself.
   return {[this](const bank::Letter& letter) { deliver(letter); }};
-}
-
-// Only these handlers change the state.
-void bank_actor::register_events() {
-  on_event([this](const std::string& who, const bank::Came& event) {
-    auto& to = state.all[who];
-    to.cents += event.cents();
-    to.known.insert(event.id());
-  });
-  on_event([this](const std::string& who, const bank::Left& event) {
-    auto& from = state.all[who];
-    from.cents -= event.cents();
-    from.known.insert(event.id());
-    auto& letter = state.letters[{who, event.id()}];
-    letter.set_from(who);
-    *letter.mutable_what() = event;
-  });
-  on_event([this](const std::string& who, const bank::Letter& letter) {
-    auto& to = state.all[who];
-    to.cents += letter.what().cents();
-    to.received.insert(name_of(letter));
-  });
-  on_event([this](const std::string& who, const bank::Declined& event) {
-    state.all[who].declined.insert(event.id());
-  });
-  on_event([this](const std::string& who, const bank::Arrived& event) {
-    state.letters.erase({who, event.id()});
-  });
 }
 
 bank_actor::balance_reply bank_actor::on(const std::string& who,
@@ -207,6 +204,7 @@ void bank_actor::deliver(const bank::Letter& letter) {
       });
 }
 
+// The state has the letter, so the next owner sends it too.
 void bank_actor::deliver_later(const bank::Letter& letter) {
   delayed_send(this, 1s, letter);
 }

@@ -3,7 +3,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include <troupe/troupe.hpp>
@@ -28,8 +27,15 @@ struct accounts {
   bool has_declined(const std::string& who, const std::string& id) const;
   bank::Balance balance(const std::string& who) const;
 
-  std::string save() const;
-  void load(std::string_view bytes);
+  // Only these change it.
+  void apply(const std::string& who, const bank::Came& event);
+  void apply(const std::string& who, const bank::Left& event);
+  void apply(const std::string& who, const bank::Letter& letter);
+  void apply(const std::string& who, const bank::Declined& event);
+  void apply(const std::string& who, const bank::Arrived& event);
+
+  bank::State save() const;
+  void load(const bank::State& in);
 };
 
 struct bank_region {
@@ -40,9 +46,9 @@ struct bank_region {
                        bank::Balance(bank::Letter), bank::Balance(bank::Get)>;
 };
 
-class bank_actor : public troupe::typed_partition<bank_region, accounts> {
+class bank_actor : public troupe::durable_partition<bank_region, accounts> {
 public:
-  using typed_partition::typed_partition;
+  using durable_partition::durable_partition;
   using balance_reply = troupe::reply<bank::Balance>;
 
   caf::behavior make_behavior() override;
@@ -53,7 +59,6 @@ public:
   bank::Balance on(const std::string& who, const bank::Get&) const;
 
 private:
-  void register_events();
   troupe::reject decline(const std::string& who, const std::string& id);
   void deliver(const bank::Letter& letter);
   void deliver_later(const bank::Letter& letter);

@@ -3,7 +3,6 @@
 
 int main(int argc, char** argv) {
   return troupe::run(argc, argv, [](troupe::program& app) {
-    app.node().spawn_region<bank_actor>(
-        {.partitions = 24, .durability = troupe::durability::replicated});
+    app.node().spawn_region<bank_actor>({.partitions = 24});
   });
 }

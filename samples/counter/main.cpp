@@ -69,7 +69,6 @@ int run_node(troupe::node_options options,
 
 int main(int argc, char** argv) {
   troupe::node_options options;
-  options.insecure = false; // no port is open to other machines by mistake
   auto wrong = troupe::read_options(options, argc, argv);
   CLI::App app{"Counts per key, in a cluster", "counter"};
   app.require_subcommand(1);
@@ -96,7 +95,7 @@ int main(int argc, char** argv) {
     report(wrong);
     return 2;
   }
-  if (durable)
-    region.durability = troupe::durability::replicated;
+  region.durability =
+      durable ? troupe::durability::replicated : troupe::durability::none;
   return run_node(std::move(options), region);
 }

@@ -56,7 +56,6 @@ int run(troupe::node& node) {
 
 int main(int argc, char** argv) {
   troupe::node_options options;
-  options.insecure = false; // no port is open to other machines by mistake
   auto wrong = troupe::read_options(options, argc, argv);
   CLI::App app{"Accounts in PostgreSQL, guarded by epochs", "fencing"};
   app.require_subcommand(1);

@@ -14,11 +14,16 @@ struct greeter { // the region: its name, and each Reply(Message)
   using api = troupe::messages<hello::Count(hello::Greet)>;
 };
 
-struct greeter_actor : troupe::typed_partition<greeter, hello::Counts> {
-  using typed_partition::typed_partition;
-  hello::Count on(const std::string& key, const hello::Greet&) {
-    hello::Count count; // `state` moves with the partition
-    count.set_value(++(*state.mutable_by_key())[key]);
+struct greeter_actor : troupe::durable_partition<greeter, hello::Counts> {
+  using durable_partition::durable_partition;
+  // Only events change the state, so it survives moves and crashes.
+  static unsigned apply(hello::Counts& counts, const std::string& key,
+                        const hello::Greet&) {
+    return ++(*counts.mutable_by_key())[key];
+  }
+  hello::Count on(const std::string& key, const hello::Greet& greet) {
+    hello::Count count;
+    count.set_value(persist(key, greet));
     return count;
   }
 };

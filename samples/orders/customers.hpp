@@ -34,19 +34,12 @@ struct book_region {
 /// Serves either region. It knows nothing of NATS: an order may come from any
 /// actor, and is forwarded to `next` if there is one.
 template <class Region>
-class order_counter : public troupe::typed_partition<Region, customers> {
+class order_counter : public troupe::durable_partition<Region, customers> {
 public:
   order_counter(caf::actor_config& cfg, troupe::partition_context context,
                 caf::actor next = {})
-      : troupe::typed_partition<Region, customers>(cfg, std::move(context)),
-        next_(std::move(next)) {
-    this->on_event(
-        [this](const std::string& name, const orders::Placed& order) {
-          this->state.apply(name, order);
-        });
-    this->on_save([this] { return this->state.save(); });
-    this->on_load([this](std::string_view saved) { this->state.load(saved); });
-  }
+      : troupe::durable_partition<Region, customers>(cfg, std::move(context)),
+        next_(std::move(next)) {}
 
   /// The empty reply acknowledges the order.
   void on(const std::string& name, const orders::Placed& order) {

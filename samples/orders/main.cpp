@@ -20,11 +20,10 @@ void spawn_regions(troupe::node& node, troupe::nats::client& nats) {
   auto receipts = nats.outlet(node, {.subject = "receipts.{{key}}"});
   if (!receipts)
     check(receipts.error());
-  troupe::region_options durable{.partitions = 256,
-                                 .durability = troupe::durability::replicated};
+  troupe::region_options options{.partitions = 256};
   auto customer =
-      node.spawn_region<order_counter<customer_region>>(durable, *receipts);
-  auto book = node.spawn_region<order_counter<book_region>>(durable);
+      node.spawn_region<order_counter<customer_region>>(options, *receipts);
+  auto book = node.spawn_region<order_counter<book_region>>(options);
   check(nats.feed(node, customer,
                   {.stream = "ORDERS",
                    .subject = "orders.{{key}}",

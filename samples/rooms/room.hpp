@@ -16,16 +16,17 @@ struct room {
   using publishes = troupe::messages<Line, Members>;
 };
 
-struct room_actor : troupe::typed_partition<room, Histories> {
+struct room_actor : troupe::durable_partition<room, Histories> {
   room_actor(caf::actor_config& config, troupe::partition_context context)
-      : typed_partition(config, std::move(context)) {
+      : durable_partition(config, std::move(context)) {
     once([](const Line& line) { return line.id(); });
-    on_event([this](const std::string& key, const Line& line) {
-      auto& lines = *(*state.mutable_by_room())[key].mutable_lines();
-      *lines.Add() = line;
-      if (lines.size() > 50)
-        lines.erase(lines.begin());
-    });
+  }
+
+  static void apply(Histories& all, const std::string& key, const Line& line) {
+    auto& lines = *(*all.mutable_by_room())[key].mutable_lines();
+    *lines.Add() = line;
+    if (lines.size() > 50)
+      lines.erase(lines.begin());
   }
 
   troupe::reply<History> on(const std::string& key, const Join& m) {

@@ -37,7 +37,8 @@ void expect_apples(int expected, const troupe::testing::region& carts,
 // it again through another node.
 void orders_count_once(cart_function actor, std::uint64_t seed) {
   troupe::testing::cluster c{3, seed};
-  auto carts = c.spawn_region("cart", actor, {.partitions = 8});
+  auto carts = c.spawn_region(
+      "cart", actor, {.partitions = 8, .durability = troupe::durability::none});
   c.settle();
   std::vector<std::string> customers{"alice", "bob", "carol"};
   for (int round = 0; round < 5; ++round) {
@@ -63,7 +64,8 @@ void orders_count_once(cart_function actor, std::uint64_t seed) {
 // cart has to work on with the others.
 void shopping_goes_on_after_a_crash(cart_function actor, std::uint64_t seed) {
   troupe::testing::cluster c{3, seed};
-  auto carts = c.spawn_region("cart", actor, {.partitions = 8});
+  auto carts = c.spawn_region(
+      "cart", actor, {.partitions = 8, .durability = troupe::durability::none});
   c.settle();
   carts.ask<cart::Content>(0, "alice", add("order 0", 3));
   auto owner = *carts.owner("alice");

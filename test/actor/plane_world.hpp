@@ -125,6 +125,7 @@ public:
           saved = *what.state->bytes;
         break;
       case partition_report::kind::failed:
+      case partition_report::kind::refused:
         reports.push_back("failed" + at + ": " + what.why);
         break;
       case partition_report::kind::unsaved:

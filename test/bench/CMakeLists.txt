@@ -64,6 +64,10 @@ troupe_bench(waiting waiting_bench.cpp troupe_entities troupe::client bench_load
              troupe_test_protos nlohmann_json::nlohmann_json Boost::headers)
 target_sources(bench_waiting PRIVATE ../chaos/harness/http_client.cpp)
 target_include_directories(bench_waiting PRIVATE ${PROJECT_SOURCE_DIR})
+troupe_bench(state state_bench.cpp troupe_runtime bench_load troupe_test_protos
+             nlohmann_json::nlohmann_json Boost::headers)
+target_sources(bench_state PRIVATE ../chaos/harness/http_client.cpp)
+target_include_directories(bench_state PRIVATE ${PROJECT_SOURCE_DIR})
 foreach(name catalog jobs)
   troupe_bench(${name} ${name}_bench.cpp troupe_entities bench_load troupe_test_protos)
   target_include_directories(bench_${name} PRIVATE ${PROJECT_SOURCE_DIR})

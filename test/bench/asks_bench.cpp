@@ -104,7 +104,8 @@ void report(troupe::node& node, const arguments& args) {
 int main(int argc, char** argv) {
   arguments args{argc, argv};
   troupe::region_options options{
-      .partitions = static_cast<std::uint32_t>(args.count("partitions", 64))};
+      .partitions = static_cast<std::uint32_t>(args.count("partitions", 64)),
+      .durability = troupe::durability::none};
   auto set_up = [&](troupe::node& node) {
     node.spawn_region<counter_actor>(options);
     node.spawn_region("untyped", untyped_counter, options);

@@ -11,7 +11,7 @@ SOURCE = Path(__file__).with_name("misuse.cpp")
 
 
 def compile_with(*flags: str) -> subprocess.CompletedProcess[str]:
-    command = [*sys.argv[1:], "-std=c++20", "-fsyntax-only", *flags, str(SOURCE)]
+    command = [*sys.argv[1:], "-std=c++23", "-fsyntax-only", *flags, str(SOURCE)]
     return subprocess.run(command, capture_output=True, text=True)
 
 

@@ -92,6 +92,7 @@ include(entity.cmake)
 include(store.cmake)
 include(topic.cmake)
 include(turn.cmake)
+include(defaults.cmake)
 
 get_property(mutations GLOBAL PROPERTY mutations)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/all "${mutations}")

@@ -14,7 +14,7 @@ INCLUDED = re.compile("In file included from| +from ")  # depends on the include
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [*sys.argv[1:], "-std=c++20", *arguments]
+    command = [*sys.argv[1:], "-std=c++23", *arguments]
     return subprocess.run(command, capture_output=True, text=True)
 
 

@@ -52,9 +52,33 @@ struct room_actor : troupe::typed_partition<room> {
   }
 };
 
+struct vault {
+  static constexpr auto name = "vault";
+  using api = troupe::messages<Total(Add)>;
+};
+
+struct vault_actor : troupe::durable_partition<vault, Total> {
+  using durable_partition::durable_partition;
+
+  static Total& apply(Total& total, const Add&) { return total; }
+  Total on(const std::string& key, const Add& m) {
+#if MISTAKE == 18 // Total; const
+    state.Clear();
+#elif MISTAKE == 19 // Total; const
+    persist(key, m).Clear();
+#elif MISTAKE == 20 // Seek; with a public apply
+    persist(key, Seek{});
+#elif MISTAKE == 21 // Seek; message needs a public on(
+    set_timer(key, "later", std::chrono::seconds{1}, Seek{});
+#endif
+    return persist(key, m);
+  }
+};
+
 void use(troupe::node& node, caf::event_based_actor* self) {
   auto rooms = node.spawn_region<room_actor>();
   rooms.ask(self, "k", Add{}).then([](troupe::reply<Total>) {});
+  node.spawn_region<vault_actor>();
 #if MISTAKE == 6 // Seek; does not accept
   rooms.ask(self, "k", Seek{}).then([](troupe::reply<Total>) {});
 #elif MISTAKE == 7  // Total; the callback must take

@@ -127,8 +127,8 @@ result<caller> api::admit(const route& to, const std::vector<std::string>& args,
   auto list = guests_->now();
   // A page can give its own name the address of this machine, after it was
   // loaded. Then the browser takes the node for the page's own server.
-  if (!list->callers && to.needs != role::none && from.from_here
-      && from.from_page && !is_own_name(from.host, list->names))
+  if (!list->callers && to.needs != role::none && from.from_page
+      && !is_own_name(from.host, list->names))
     return refuse({}, {api_errc::foreign_name,
                        "a web page asks for '" + from.host.substr(0, 300)
                            + "', which is not a known name of this node"});

@@ -14,10 +14,9 @@ struct api_request {
   std::string body = {};
   std::string host = {}; // the header; empty: it has none
   credentials shown = {};
-  std::string address = {}; // of the client, for people
-  bool from_here = false;   // it is, or seems to be, a process of this machine
-  bool from_page = false;   // a web page may have sent it
-  bool is_spare = false;    // its connection, which is not for messages
+  std::string address = {};         // of the client, for people
+  bool from_page = false;           // a web page may have sent it
+  bool is_spare = false;            // its connection, which is not for messages
   std::string idempotency_key = {}; // the header; empty: none
   bool is_protobuf = false;         // by its Content-Type
   bool is_client = false; // it asks for a WebSocket with the client protocol

@@ -77,9 +77,7 @@ api_request sender_of(stream& connection) {
   api_request out;
   boost::system::error_code ec; // it is gone: that is found out elsewhere
   auto client = as_ipv4(connection.socket().remote_endpoint(ec).address());
-  auto own = as_ipv4(connection.socket().local_endpoint(ec).address());
   out.address = client.to_string();
-  out.from_here = client.is_loopback() || client == own;
   out.shown.certificate = names_in(connection.certificate());
   return out;
 }

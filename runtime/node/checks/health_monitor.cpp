@@ -203,6 +203,14 @@ void health_monitor::check_credentials(health::problems& found) {
     check_certificate(name(), certificate_use::http, *period, now, found);
 }
 
+void health_monitor::set_refusal(const std::string& region,
+                                 const std::string& why) {
+  health::problems found;
+  if (!why.empty())
+    add<health::region_refused>(found, name(), for_people(region), why);
+  table.set("region " + region, std::move(found));
+}
+
 std::shared_ptr<outlet_tally>
 health_monitor::outlet(const std::string& subject) {
   std::lock_guard guard{node_checks_};

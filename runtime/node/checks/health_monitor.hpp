@@ -49,6 +49,8 @@ public:
     table.set_for(std::chrono::seconds{20}, health::backup_impossible.id,
                   health::make<health::backup_impossible>(why));
   }
+  /// Why this node does not host a region of its program. Empty: it does.
+  void set_refusal(const std::string& region, const std::string& why);
   std::shared_ptr<outlet_tally> outlet(const std::string& subject);
   /// On the disk writer's thread.
   void check_disk_space(bool is_log_starved);

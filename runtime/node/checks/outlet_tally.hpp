@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <caf/fwd.hpp>
+
 #include <troupe/cluster/map/settings.hpp>
 #include <troupe/runtime/health/conditions.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
@@ -23,6 +25,9 @@ class outlet_tally {
 public:
   /// All outlets of a subject share one tally.
   static std::shared_ptr<outlet_tally> of(node& by, const std::string& subject);
+
+  /// Lets the node's durable partitions send their stored messages through it.
+  static void announce(node& by, const caf::actor& outlet);
 
   outlet_tally() = default;
   outlet_tally(metrics::registry& metrics, const std::string& subject);

@@ -166,7 +166,7 @@ static void add_subscription_metrics(metrics::registry& to,
   gauge("troupe_subscription_stalled_partitions",
         "Partitions that have subscribers on this node, and have not answered "
         "it for 8 s.",
-        meter.stalled_sessions);
+        meter.stalled_sessions + meter.stalled_partition_sessions);
 }
 
 void add_region_metrics(metrics::registry& to, const region_plane& region,
@@ -210,8 +210,14 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
         meter.held);
   if (has_subscriptions(region))
     add_subscription_metrics(to, region);
-  if (!region.gateway)
+  if (!region.gateway) {
+    gauge("troupe_partition_timers",
+          "Pending timers of local partition actors.", meter.pending_timers);
+    gauge("troupe_partition_outputs",
+          "Stored messages of local partition actors that wait for an outlet.",
+          meter.pending_outputs);
     return;
+  }
   add_backlog_metrics(to, region, backlog);
   for (auto& mirror : backlog.mirrors)
     if (!backlog.views_await_level) // zeros would mean that it is up to date

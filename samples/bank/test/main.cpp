@@ -11,8 +11,7 @@ using namespace std::string_literals;
 
 int main() try {
   troupe::testing::cluster cluster{3};
-  auto region = cluster.spawn_region<bank_actor>(
-      {.partitions = 2, .durability = troupe::durability::replicated});
+  auto region = cluster.spawn_region<bank_actor>({.partitions = 2});
   cluster.settle();
   bank::Deposit deposit;
   deposit.set_id("first");

@@ -7,8 +7,8 @@
 
 int main() try {
   troupe::testing::cluster cluster{3};
-  auto shop = cluster.spawn_region<order_counter<customer_region>>(
-      {.partitions = 2, .durability = troupe::durability::replicated});
+  auto shop =
+      cluster.spawn_region<order_counter<customer_region>>({.partitions = 2});
   troupe::testing::stream stream{cluster, "ORDERS", shop};
   orders::Placed order;
   for (std::uint64_t count : {1, 2, 4}) {

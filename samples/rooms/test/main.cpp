@@ -49,9 +49,9 @@ static void chat_through_moves_and_a_crash(std::uint64_t seed) {
   auto page = std::make_shared<screen>();
   auto& shown = *page;
   troupe::testing::cluster cluster{3, seed};
-  auto chat = cluster.spawn_region<room_actor>(
-      {.partitions = 1, .durability = troupe::durability::replicated});
-  auto game = cluster.spawn_region<arena_actor>({.partitions = 1});
+  auto chat = cluster.spawn_region<room_actor>({.partitions = 1});
+  auto game = cluster.spawn_region<arena_actor>(
+      {.partitions = 1, .durability = troupe::durability::none});
   cluster.settle();
   for (std::size_t node : {1, 2})
     cluster.system(node).spawn(player, "bot-" + std::to_string(node),

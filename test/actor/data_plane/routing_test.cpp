@@ -368,3 +368,13 @@ TEST_CASE("routing: [R-21] malformed frames are counted and harm nothing",
   w.run();
   CHECK(w.answers == lines{"2"});
 }
+
+TEST_CASE("routing: a deletion refuses what waits for the region",
+          "[actor][plane]") {
+  world w;
+  w.ask(1, std::string{"k"}, 1);
+  CHECK(w.answers.empty());
+  w.on(1).plane->region_deleted(region_id{1});
+  w.run();
+  CHECK(w.answers == lines{"error unknown_region"});
+}

@@ -12,6 +12,10 @@ namespace troupe::test {
 struct accounts {
   std::map<std::string, std::int64_t> money;
   int loads = 0;
+
+  std::int64_t of(const std::string& who) const {
+    return money.contains(who) ? money.at(who) : 0;
+  }
 };
 
 inline Add add(std::int64_t how_much) {
@@ -53,7 +57,7 @@ inline caf::behavior account(stateful_partition<accounts>* self) {
         return total(self->state.money[who]);
       },
       [=](const std::string& who, const Total&) {
-        return total(self->state.money[who]);
+        return total(self->state.of(who));
       },
   };
 }

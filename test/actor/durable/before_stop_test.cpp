@@ -117,20 +117,22 @@ TEST_CASE("before_stop: the handler of an answer cannot lose the state",
           "[actor][durable][hooks]") {
   const bool quits = GENERATE(false, true);
   cluster c{2};
-  auto bank = c.spawn_region(
-      "bank",
-      [=](bank_partition* self) {
-        self->before_stop([=] {
-          self->request(self->spawn(late_echo, 1ms), 1s, std::string{}, Total{})
-              .then([=](const Total&) {
-                if (!quits)
-                  throw std::runtime_error{"no"};
-                self->quit();
-              });
-        });
-        return account(self);
-      },
-      {.partitions = 1, .on_exception = exception_policy::restart});
+  auto bank = c.spawn_region("bank",
+                             [=](bank_partition* self) {
+                               self->before_stop([=] {
+                                 self->request(self->spawn(late_echo, 1ms), 1s,
+                                               std::string{}, Total{})
+                                     .then([=](const Total&) {
+                                       if (!quits)
+                                         throw std::runtime_error{"no"};
+                                       self->quit();
+                                     });
+                               });
+                               return account(self);
+                             },
+                             {.partitions = 1,
+                              .on_exception = exception_policy::restart,
+                              .durability = durability::none});
   bank.ask<Total>(0, "alice", add(5));
   c.settle();
   move_on(c, bank);
@@ -164,7 +166,7 @@ TEST_CASE("before_stop: the waits of many partitions do not use up a drain",
                   return total(self->state.money[who]);
                 }};
       },
-      {.partitions = many});
+      {.partitions = many, .durability = durability::none});
   c.settle();
   for (partition_id p = 0; p < many; ++p)
     bank.tell(0, to_partition{p, "alice"}, add(1));

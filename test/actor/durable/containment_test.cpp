@@ -37,6 +37,7 @@ TEST_CASE(
                          GENERATE(durability::none, durability::replicated)};
   testing::cluster c{1};
   auto bank = c.spawn_region("bank", account, one);
+  one.disposable = true;
   auto shop = c.spawn_region(
       "shop",
       [](stateful_partition<caf::response_promise>* self) -> caf::behavior {
@@ -64,7 +65,7 @@ TEST_CASE(
 }
 
 TEST_CASE("verify_replay: finds a change outside on_event") {
-  testing::cluster c{3};
+  testing::cluster c{3, {.checks_replay = false}};
   auto sums = c.spawn_region(
       "sum",
       [](stateful_partition<Total>* self) -> caf::behavior {

@@ -117,7 +117,8 @@ TEST_CASE("durable: a handler that throws behind an event undoes it",
 TEST_CASE("durable: what is said behind an event that is undone is not said",
           "[actor][durable]") {
   cluster c{1};
-  auto heard = c.spawn_region("heard", account, {.partitions = 1});
+  auto heard = c.spawn_region(
+      "heard", account, {.partitions = 1, .durability = durability::none});
   auto bank = c.spawn_region(
       "bank",
       [router = heard.router(0)](stateful_partition<accounts>* self) {
@@ -178,7 +179,8 @@ TEST_CASE("durable: states replace events on the disk", "[actor][durable]") {
 TEST_CASE("durable: in a region that is not, events only change the state",
           "[actor][durable]") {
   cluster c{1};
-  auto bank = c.spawn_region("bank", account, {.partitions = 1});
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1, .durability = durability::none});
   c.settle();
   CHECK(bank.ask<Total>(0, "alice", add(5)).value() == 5);
   CHECK(bank.request(0, std::string{"alice"}, add(-6)).error() != "");
@@ -218,6 +220,7 @@ TEST_CASE("durable: what waits for a keeper that is down is bounded",
           "[actor][durable]") {
   testing::cluster_options options;
   options.settings.unkept_bytes_max = 1 << 20;
+  options.checks_replay = false;
   cluster c{3, options};
   int saves = 0;
   auto bank = c.spawn_region(
@@ -253,6 +256,7 @@ TEST_CASE("durable: what waits for the own disk is bounded",
           "[actor][durable]") {
   testing::cluster_options options;
   options.settings.unkept_bytes_max = 1 << 20;
+  options.checks_replay = false;
   cluster c{1, options};
   std::int64_t begun = 0;
   auto bank = c.spawn_region(

@@ -14,7 +14,8 @@ TEST_CASE(
     "events too",
     "[actor][durable][direct]") {
   cluster c{2};
-  auto next = c.spawn_region("next", account, {.partitions = 1});
+  auto next = c.spawn_region("next", account,
+                             {.partitions = 1, .durability = durability::none});
   caf::actor_addr direct;
   auto bank = c.spawn_region(
       "bank",

@@ -288,7 +288,7 @@ TEST_CASE("feed: a stream of a test is not finished before its reader knows "
           "that it was put back",
           "[actor][durable][feed]") {
   cluster c{1};
-  auto bank = c.spawn_region("bank", account);
+  auto bank = c.spawn_region("bank", account, {.durability = durability::none});
   testing::stream paid{c, "paid", bank};
   CHECK_THROWS(paid.publish("alice", bank.router(0))); // it cannot travel
   paid.publish("alice", add(1));

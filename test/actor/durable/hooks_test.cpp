@@ -5,6 +5,8 @@
 #include <memory>
 #include <optional>
 
+#include <troupe/actors/partition/partition_runtime.hpp>
+
 using namespace troupe;
 using namespace troupe::test;
 using namespace std::chrono_literals;
@@ -82,7 +84,7 @@ TEST_CASE("hooks: a helper that ends does not make a standby record",
 }
 
 TEST_CASE("hooks: on_save records nothing", "[actor][durable][hooks]") {
-  cluster c{1};
+  cluster c{1, {.checks_replay = false}};
   auto bank = c.spawn_region(
       "bank",
       [](bank_partition* self) {
@@ -156,7 +158,8 @@ TEST_CASE("hooks: what on_keys recorded before it threw is undone, also behind "
           "an answer that on_start awaited",
           "[actor][durable][hooks]") {
   cluster c{1};
-  auto other = c.spawn_region("other", account, {.partitions = 1});
+  auto other = c.spawn_region(
+      "other", account, {.partitions = 1, .durability = durability::none});
   c.settle();
   bool has_thrown = false;
   auto bank = c.spawn_region(
@@ -175,6 +178,7 @@ TEST_CASE("hooks: what on_keys recorded before it threw is undone, also behind "
         return account(self);
       },
       only_one());
+  bank.set_keys(0, {{"a", 1}});
   c.run_until([&] { return has_thrown; });
   c.settle();
   CHECK(ask(bank, 0, "alice") == 0);
@@ -207,7 +211,8 @@ TEST_CASE("hooks: a request that has recorded something is not refused for a "
           "full disk later",
           "[actor][durable][hooks]") {
   cluster c{1};
-  auto other = c.spawn_region("other", account, {.partitions = 1});
+  auto other = c.spawn_region(
+      "other", account, {.partitions = 1, .durability = durability::none});
   c.settle();
   auto bank = c.spawn_region(
       "bank",
@@ -236,7 +241,9 @@ TEST_CASE("hooks: a request that was recorded and handed on is not called "
           "[actor][durable][hooks]") {
   cluster c{1};
   auto never = c.spawn_region("never", account,
-                              {.partitions = 1, .roles = {"of nobody"}});
+                              {.partitions = 1,
+                               .roles = {"of nobody"},
+                               .durability = durability::none});
   auto bank = c.spawn_region(
       "bank",
       [router = never.router(0)](bank_partition* self) {
@@ -257,7 +264,9 @@ TEST_CASE("hooks: nor is it if a later step, on another node, finds no owner",
           "[actor][durable][hooks]") {
   cluster c{2, {.nodes = {{.roles = {"first"}}, {.roles = {"second"}}}}};
   auto never = c.spawn_region("never", account,
-                              {.partitions = 1, .roles = {"of nobody"}});
+                              {.partitions = 1,
+                               .roles = {"of nobody"},
+                               .durability = durability::none});
   auto between = c.spawn_region(
       "between",
       [never](partition* self) {
@@ -291,14 +300,14 @@ TEST_CASE("hooks: nor is it if the next partition has no room",
   bool promises = GENERATE(false, true);
   auto next =
       c.spawn_region("next",
-                     [promises](bank_partition* self) {
+                     [promises](partition* self) {
                        return caf::behavior{[=](const std::string&, int) {
                          auto promise = promises ? self->make_response_promise()
                                                  : caf::response_promise{};
                          throw refusal_thrown{errc::overloaded, "no room"};
                        }};
                      },
-                     {.partitions = 1});
+                     {.partitions = 1, .durability = durability::none});
   auto bank = c.spawn_region(
       "bank",
       [router = next.router(0)](bank_partition* self) {
@@ -328,7 +337,8 @@ TEST_CASE("hooks: who asked hears of an exception, wherever the request is by "
           "then",
           "[actor][durable][hooks]") {
   cluster c{2};
-  auto next = c.spawn_region("next", account, {.partitions = 1});
+  auto next = c.spawn_region("next", account,
+                             {.partitions = 1, .durability = durability::none});
   bool hands_on = GENERATE(false, true);
   auto bank = c.spawn_region(
       "bank",
@@ -363,7 +373,7 @@ TEST_CASE("hooks: an exception in when_kept is told to who waits for it",
   cluster c{1};
   auto bank = c.spawn_region(
       "bank",
-      [](bank_partition* self) {
+      [](partition* self) {
         return caf::behavior{[=](const std::string&, int) {
           auto promise = self->make_response_promise();
           self->when_kept([promise] { throw std::runtime_error{"too late"}; });
@@ -377,7 +387,8 @@ TEST_CASE("hooks: an exception in when_kept is told to who waits for it",
 TEST_CASE("hooks: what goes on by way of another actor waits for its events",
           "[actor][durable][hooks]") {
   cluster c{1};
-  auto next = c.spawn_region("next", account, {.partitions = 1});
+  auto next = c.spawn_region("next", account,
+                             {.partitions = 1, .durability = durability::none});
   bool refuses = GENERATE(false, true);
   auto bank = c.spawn_region(
       "bank",
@@ -443,7 +454,9 @@ TEST_CASE(
     "[actor][durable][hooks]") {
   cluster c{3};
   auto nobody = c.spawn_region("nobody", account,
-                               {.partitions = 1, .roles = {"of nobody"}});
+                               {.partitions = 1,
+                                .roles = {"of nobody"},
+                                .durability = durability::none});
   std::optional<testing::region> bank;
   bool asked = false, awaits = GENERATE(false, true);
   bank = c.spawn_region(
@@ -483,7 +496,7 @@ TEST_CASE(
 TEST_CASE("hooks: an earlier program names a field that it does not know, and "
           "keeps its event for a while",
           "[actor][durable][hooks]") {
-  cluster c{1};
+  cluster c{1, {.checks_replay = false}};
   int newer = 0, saves = 0;
   auto bank = c.spawn_region(
       "bank",
@@ -494,7 +507,8 @@ TEST_CASE("hooks: an earlier program names a field that it does not know, and "
         self->on_save([&] { return std::to_string(++saves); });
         self->on_load([](std::string_view) {});
         return caf::behavior{[=](const std::string& who, const Add& what) {
-          self->persist(who, what);
+          // As a later release, because `persist` refuses the field.
+          partition_runtime::of(*self).journal()->record(who, what);
           return total(0);
         }};
       },
@@ -524,7 +538,7 @@ TEST_CASE("hooks: a state in memory that no on_load takes is named",
                                self->on_load({});
                                return out;
                              },
-                             {.partitions = 1});
+                             {.partitions = 1, .disposable = true});
   bank.ask<Total>(0, "alice", add(1));
   move_on(c, bank);
   c.run_for(1s);

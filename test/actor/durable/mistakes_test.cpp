@@ -100,7 +100,7 @@ TEST_CASE("mistakes: an on_start that quits when a move is rolled back has "
 
 TEST_CASE("mistakes: nothing is kept of an on_event or an on_save that quits",
           "[actor][durable][hooks]") {
-  cluster c{1};
+  cluster c{1, {.checks_replay = false}};
   int saves = 0;
   auto bank = c.spawn_region(
       "bank",
@@ -176,7 +176,7 @@ TEST_CASE("mistakes: a state that protobuf would not read replaces no events",
 
 TEST_CASE("mistakes: a packed state has whatever events have brought",
           "[actor][durable][hooks]") {
-  cluster c{1, {.saves_at_once = true}};
+  cluster c{1, {.saves_at_once = true, .checks_replay = false}};
   struct forest {
     Tree all;
   };
@@ -263,7 +263,7 @@ TEST_CASE("mistakes: an on_event that replaces itself runs to its end",
 
 TEST_CASE("mistakes: an on_save that throws is asked ever more seldom",
           "[actor][durable][hooks]") {
-  cluster c{1};
+  cluster c{1, {.checks_replay = false}};
   int saves = 0;
   auto bank = c.spawn_region(
       "bank",
@@ -337,7 +337,7 @@ TEST_CASE(
     "mistakes: a test finds a wrong on_load with one event, if it asks to",
     "[actor][durable][hooks]") {
   const bool at_once = GENERATE(false, true);
-  cluster c{1, {.saves_at_once = at_once}};
+  cluster c{1, {.saves_at_once = at_once, .checks_replay = false}};
   auto bank = c.spawn_region(
       "bank",
       [](bank_partition* self) {

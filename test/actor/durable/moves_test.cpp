@@ -77,6 +77,7 @@ std::ptrdiff_t count_of(const cluster& c, proto::EventKind kind) {
 // A state of 4 MiB would be on its way for hundreds of milliseconds.
 testing::cluster_options narrow_links() {
   testing::cluster_options out;
+  out.checks_replay = false; // the calls of hooks are counted
   out.settings.state_window_bytes = out.settings.state_piece_bytes = 4096;
   return out;
 }

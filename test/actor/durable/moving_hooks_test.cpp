@@ -79,6 +79,8 @@ TEST_CASE("hooks: on_keys waits for on_start after a move was rolled back too",
         return account(self);
       },
       only_one());
+  for (std::size_t node : {0, 1})
+    bank.set_keys(node, {{"a", 1}});
   c.run_until([&] { return log.size() == 2; });
   bank.move(0, 1 - *bank.owner(0));
   c.run_until([&] { return log.size() == 4; }, 10min);

@@ -65,13 +65,13 @@ struct writing_bank {
                     const Add& what) -> caf::result<Total> {
                   if (what.by_how_much() != 0)
                     self->persist(who, what);
-                  self->send(out, who, total(self->state.money[who]));
+                  self->send(out, who, total(self->state.of(who)));
                   self->send(out, who, what);
                   if (mail->refuses)
                     return make_error(errc::overloaded);
                   if (what.by_how_much() < 0)
                     throw std::runtime_error{"not that"};
-                  return total(self->state.money[who]);
+                  return total(self->state.of(who));
                 },
                 [=](const std::string& who, int cents) {
                   self->persist(who, add(cents));
@@ -87,7 +87,7 @@ struct writing_bank {
                   return self->delegate(helper, true);
                 },
                 [=](const std::string& who, const Total&) {
-                  return total(self->state.money[who]);
+                  return total(self->state.of(who));
                 }};
           },
           {.partitions = 1,
@@ -246,7 +246,8 @@ TEST_CASE("durable: what is due between two leases leaves with the second",
   how.settings.crash_grace = 1min;
   cluster c{3, how};
   auto mail = std::make_shared<post>();
-  auto fees = c.spawn_region("fees", account, {.partitions = 1});
+  auto fees = c.spawn_region("fees", account,
+                             {.partitions = 1, .durability = durability::none});
   auto bank = c.spawn_region(
       "bank",
       [=](stateful_partition<accounts>* self) {
@@ -282,7 +283,8 @@ TEST_CASE("durable: what waits for events is freed when its test node crashes",
           "[actor][durable][outlet]") {
   auto token = std::make_shared<int>();
   cluster c{1};
-  auto fees = c.spawn_region("fees", account, {.partitions = 1});
+  auto fees = c.spawn_region("fees", account,
+                             {.partitions = 1, .durability = durability::none});
   auto bank = c.spawn_region(
       "bank",
       [&](stateful_partition<accounts>* self) {

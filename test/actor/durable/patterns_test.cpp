@@ -129,7 +129,7 @@ TEST_CASE("patterns: the promise of a plain message holds a move for a second",
                              [](const std::string&, bool) {},
                              [](const std::string&, double x) { return x; }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .disposable = true});
   c.settle();
   r.tell(0, "k", true);
   r.tell(0, "k", 1);

@@ -57,6 +57,7 @@ caf::behavior notebook(stateful_partition<notes>* self, std::uint64_t seed) {
   });
   self->on_load([=](std::string_view saved) {
     self->state.text = saved.substr(0, saved.find('.'));
+    self->state.ballast = 2 * (saved.size() - self->state.text.size());
   });
   return {
       [=](const std::string& key, const Add& what) {

@@ -102,7 +102,9 @@ TEST_CASE("durable restart: what no keeper is to take waits for its owner",
 TEST_CASE("durable restart: regions in memory keep their owner beside it",
           "[actor][durable][restart]") {
   cluster c{3, handing_over()};
-  auto memory = c.spawn_region("memory", account, {.partitions = twelve});
+  auto memory =
+      c.spawn_region("memory", account,
+                     {.partitions = twelve, .durability = durability::none});
   auto bank = spawn_bank(c);
   deposit(memory, 1, 1);
   c.stop(0, node::stop_kind::restart);
@@ -123,7 +125,7 @@ TEST_CASE("a node that stops does not say that nothing came of an open request",
           return self->state.emplace_back(self->make_response_promise());
         }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .disposable = true});
   c.settle();
   auto asks = (*silent.owner(0) + 1) % 3;
   auto open = silent.request(asks, "alice", add(1));
@@ -137,7 +139,9 @@ TEST_CASE("durable stops: partitions that lack a keeper do not cost those in "
           "[actor][durable][restart]") {
   testing::for_each_seed(1, troupe::test::scaled(12), [&](std::uint64_t seed) {
     cluster c{3, {.seed = seed}};
-    auto memory = c.spawn_region("memory", account, {.partitions = twelve});
+    auto memory =
+        c.spawn_region("memory", account,
+                       {.partitions = twelve, .durability = durability::none});
     auto bank = spawn_bank(c, {.copies_min = 3});
     deposit(memory, 0, 1);
     deposit(bank, 0, 1);

@@ -137,7 +137,7 @@ TEST_CASE("standby: large ones leave workers to others, and small ones pass "
 
 TEST_CASE("standby: one of an earlier release names the event that it lacks",
           "[actor][durable][standby]") {
-  cluster c{3};
+  cluster c{3, {.checks_replay = false}};
   int made = 0;
   auto bank = c.spawn_region(
       "bank",
@@ -165,7 +165,7 @@ TEST_CASE("standby: one of an earlier release names the event that it lacks",
 
 TEST_CASE("standby: one that throws for an event says why",
           "[actor][durable][standby]") {
-  cluster c{3};
+  cluster c{3, {.checks_replay = false}};
   auto bank = c.spawn_region(
       "bank",
       [](stateful_partition<accounts>* self) {
@@ -187,7 +187,7 @@ TEST_CASE("standby: one that throws for an event says why",
 
 TEST_CASE("standby: one that has died is made again",
           "[actor][durable][standby]") {
-  cluster c{3};
+  cluster c{3, {.checks_replay = false}};
   auto bank = c.spawn_region(
       "bank",
       [dies = std::make_shared<int>(2)](stateful_partition<accounts>* self) {
@@ -272,6 +272,7 @@ TEST_CASE("standby: one that has more to apply than to load is made anew",
   testing::cluster_options options;
   bool has_room = GENERATE(true, false);
   options.settings.unkept_bytes_max = has_room ? 64u << 20 : 64u << 10;
+  options.checks_replay = false;
   cluster c{3, options};
   int made = 0;
   auto bank = c.spawn_region(

@@ -41,7 +41,8 @@ TEST_CASE("stops: the last host of a region saves it, though other nodes run",
                                .durability = how,
                                .copies_min = 1});
   if (GENERATE(false, true))
-    c.spawn_region("shared", account, {.partitions = 6});
+    c.spawn_region("shared", account,
+                   {.partitions = 6, .durability = durability::none});
   c.settle();
   c.run_for(3s);
   REQUIRE(vault.ask<Total>(1, "alice", add(3)).value() == 3);
@@ -87,8 +88,12 @@ TEST_CASE("stops: all stop in any order, and one is the only host of a region",
   CAPTURE(order, options.nodes[2].weight);
   cluster c{3, options};
   std::array regions{
-      c.spawn_region("vault", account, {.partitions = 2, .roles = {"vault"}}),
-      c.spawn_region("shared", account, {.partitions = 6})};
+      c.spawn_region("vault", account,
+                     {.partitions = 2,
+                      .roles = {"vault"},
+                      .durability = durability::none}),
+      c.spawn_region("shared", account,
+                     {.partitions = 6, .durability = durability::none})};
   c.settle();
   c.run_for(3s);
   for (auto& one : regions)
@@ -107,7 +112,8 @@ TEST_CASE("stops: only states in memory wait long for the last node of all",
   cluster c{3, GENERATE(range(1u, 6u))};
   auto bank = c.spawn_region(
       "bank", account, {.partitions = 6, .durability = durability::replicated});
-  auto cache = c.spawn_region("cache", account, {.partitions = 6});
+  auto cache = c.spawn_region(
+      "cache", account, {.partitions = 6, .durability = durability::none});
   c.settle();
   c.run_for(3s);
   cache.ask<Total>(1, "alice", add(5));
@@ -135,7 +141,8 @@ TEST_CASE("stops: only states in memory wait long for the last node of all",
 TEST_CASE("stops: a restart has time for a slow partition that is on its way",
           "[actor][durable][restart]") {
   cluster c{3};
-  auto bank = c.spawn_region("bank", stops_in(9s), {.partitions = 1});
+  auto bank = c.spawn_region("bank", stops_in(9s),
+                             {.partitions = 1, .durability = durability::none});
   bank.ask<Total>(0, "alice", add(3));
   auto next = (*bank.owner(0) + 1) % 3;
   bank.move(0, next);
@@ -147,7 +154,8 @@ TEST_CASE("stops: a restart has time for a slow partition that is on its way",
 TEST_CASE("stops: a leader goes though the other voters are drained",
           "[actor][durable][restart]") {
   cluster c{3};
-  c.spawn_region("bank", account, {.partitions = 2});
+  c.spawn_region("bank", account,
+                 {.partitions = 2, .durability = durability::none});
   c.settle();
   c.add_node();
   c.run_for(3s);
@@ -162,7 +170,8 @@ TEST_CASE("stops: a leader goes though the other voters are drained",
 TEST_CASE("stops: the empty one of two does not leave with the only vote",
           "[actor][durable][restart]") {
   cluster c{2};
-  auto bank = c.spawn_region("bank", account, {.partitions = 1});
+  auto bank = c.spawn_region("bank", account,
+                             {.partitions = 1, .durability = durability::none});
   bank.ask<Total>(0, "alice", add(3));
   c.drain(0);
   c.stop(1);
@@ -180,7 +189,8 @@ TEST_CASE("stops: who takes the majority along waits for others' slow stops",
   testing::cluster_options options;
   options.settings.stop_deadline = 20s;
   cluster c{3, options};
-  auto bank = c.spawn_region("bank", stops_in(18s), {.partitions = 1});
+  auto bank = c.spawn_region("bank", stops_in(18s),
+                             {.partitions = 1, .durability = durability::none});
   bank.ask<Total>(0, "alice", add(3));
   auto owner = *bank.owner(0);
   for (std::size_t i = 1; i <= 3; ++i)
@@ -194,7 +204,8 @@ TEST_CASE("stops: who takes the majority along waits for others' slow stops",
 TEST_CASE("stops: an only host that runs nothing lets others save first",
           "[actor][durable][restart]") {
   cluster c{2, {.nodes = {{}, {.weight = 0}}}};
-  auto cache = c.spawn_region("cache", account, {.partitions = 1});
+  auto cache = c.spawn_region(
+      "cache", account, {.partitions = 1, .durability = durability::none});
   c.settle();
   REQUIRE(cache.ask<Total>(0, "alice", add(3)).value() == 3);
   auto third = c.add_node({.roles = {"vault"}, .weight = 0});
@@ -254,7 +265,8 @@ TEST_CASE("stops: all is saved though a voter has died unnoticed",
                             .margin = lease / 1s * 100ms,
                             .crash_grace = grace},
                .nodes = {{}, {}, {.weight = weight}}}};
-    auto cache = c.spawn_region("cache", account, {.partitions = 1});
+    auto cache = c.spawn_region(
+        "cache", account, {.partitions = 1, .durability = durability::none});
     cache.ask<Total>(0, "alice", add(3));
     c.run_for(2s);
     REQUIRE(cache.owner(0) != 2);
@@ -269,9 +281,10 @@ TEST_CASE("stops: all is saved though a voter has died unnoticed",
 TEST_CASE("stops: all is saved though a voter is about to restart",
           "[actor][durable][restart]") {
   cluster c{3};
-  auto cache = c.spawn_region("cache", account, {.partitions = 1});
-  auto slow =
-      c.spawn_region("slow", stops_in(GENERATE(2s, 8s)), {.partitions = 1});
+  auto cache = c.spawn_region(
+      "cache", account, {.partitions = 1, .durability = durability::none});
+  auto slow = c.spawn_region("slow", stops_in(GENERATE(2s, 8s)),
+                             {.partitions = 1, .durability = durability::none});
   cache.ask<Total>(0, "alice", add(3));
   c.settle();
   auto last = *cache.owner(0);
@@ -289,7 +302,8 @@ TEST_CASE("stops: partitions go on when a voter that was in doubt is back",
           "[actor][durable][restart]") {
   cluster c{
       3, {.settings = {.slow_grace = 1min}, .nodes = {{}, {}, {.weight = 0}}}};
-  auto cache = c.spawn_region("cache", account, {.partitions = 1});
+  auto cache = c.spawn_region(
+      "cache", account, {.partitions = 1, .durability = durability::none});
   cache.ask<Total>(0, "alice", add(3));
   c.run_for(2s);
   auto stays = *cache.owner(0);
@@ -306,7 +320,9 @@ TEST_CASE("stops: when all restart, a majority stays for who saves slowly",
           "[actor][durable][restart]") {
   testing::for_each_seed(1, 6, [](std::uint64_t seed) {
     cluster c{3 + seed % 3, seed};
-    auto cache = c.spawn_region("cache", stops_in(6s), {.partitions = 1});
+    auto cache =
+        c.spawn_region("cache", stops_in(6s),
+                       {.partitions = 1, .durability = durability::none});
     cache.ask<Total>(0, "alice", add(3));
     auto began = c.now();
     for (std::size_t one = 0; one < c.size(); ++one)
@@ -323,9 +339,11 @@ TEST_CASE("stops: a drain waits for the only taker, which restarts",
           "[actor][durable][restart]") {
   const testing::node_traits host{.roles = {"cache"}};
   cluster c{GENERATE(2U, 3U), {.nodes = {host, host}}};
-  auto cache =
-      c.spawn_region("cache", account, {.partitions = 1, .roles = {"cache"}});
-  c.spawn_region("shared", account, {.partitions = 1});
+  auto cache = c.spawn_region(
+      "cache", account,
+      {.partitions = 1, .roles = {"cache"}, .durability = durability::none});
+  c.spawn_region("shared", account,
+                 {.partitions = 1, .durability = durability::none});
   cache.ask<Total>(0, "alice", add(3));
   c.settle();
   auto goes = *cache.owner(0);
@@ -342,7 +360,8 @@ TEST_CASE("stops: a restart saves though the majority is only just back",
           "[actor][durable][restart]") {
   testing::for_each_seed(1, troupe::test::scaled(40), [](std::uint64_t seed) {
     cluster c{2, {.seed = seed, .delay_max = 10ms}};
-    auto cache = c.spawn_region("cache", account, {.partitions = 1});
+    auto cache = c.spawn_region(
+        "cache", account, {.partitions = 1, .durability = durability::none});
     cache.ask<Total>(0, "alice", add(3));
     auto owner = *cache.owner(0);
     auto ups = [&] {

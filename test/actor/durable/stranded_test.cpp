@@ -19,7 +19,9 @@ struct dwindling {
   }
 
   dwindling() {
-    c.spawn_region("other", account); // who hosts nothing does not vote
+    c.spawn_region(
+        "other", account,
+        {.durability = durability::none}); // who hosts nothing does not vote
     c.settle();
     c.run_for(10s);
     for (std::size_t node : {4, 5, 6}) {
@@ -115,7 +117,8 @@ TEST_CASE("stranded: one in quarantine does not keep the cluster at rest",
                        return account(self);
                      },
                      {.partitions = 1, .durability = durability::replicated});
-  auto other = c.spawn_region("other", account, {.partitions = 3});
+  auto other = c.spawn_region(
+      "other", account, {.partitions = 3, .durability = durability::none});
   c.settle();
   c.run_for(2s);
   broken = true;
@@ -138,7 +141,7 @@ TEST_CASE("stranded: a start that never ran does not make a copy the newest",
                              {.partitions = 1,
                               .roles = {"vault"},
                               .durability = durability::replicated});
-  c.spawn_region("other", account);
+  c.spawn_region("other", account, {.durability = durability::none});
   c.settle();
   c.run_for(10s);
   if (bank.owner(0) != 6)

@@ -18,8 +18,10 @@ public:
               region_options in_memory)
       : cluster{how.nodes.size(), how},
         traits_(how.nodes),
-        regions_{spawn_region("bank", account, replicated(std::move(durable))),
-                 spawn_region("cache", account, std::move(in_memory))} {
+        regions_{spawn_region("bank", account,
+                              with(durability::replicated, std::move(durable))),
+                 spawn_region("cache", account,
+                              with(durability::none, std::move(in_memory)))} {
     settle();
     for (const auto& one : regions_)
       for (partition_id p = 0; p < one.partitions(); ++p)
@@ -91,8 +93,8 @@ private:
     CHECK(has <= least + unknown);
   }
 
-  static region_options replicated(region_options x) {
-    x.durability = durability::replicated;
+  static region_options with(durability kind, region_options x) {
+    x.durability = kind;
     return x;
   }
 

@@ -182,7 +182,7 @@ TEST_CASE("unequal: a long pause does not keep the node that it leads to",
           return self->state = self->make_response_promise();
         }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .disposable = true});
   c.settle();
   auto owner = slow.owner(0).value_or(0);
   slow.request(owner, "a", 1);

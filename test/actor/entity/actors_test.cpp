@@ -130,7 +130,7 @@ TEST_CASE("partition: a protobuf state moves, and every() runs once per period",
         });
         return {[=](const std::string&, const Read&) { return self->state; }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .durability = troupe::durability::none});
   c.settle();
   c.run_for(3s);
   cannot_stop = GENERATE(false, true);

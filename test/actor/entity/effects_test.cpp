@@ -16,7 +16,9 @@ TEST_CASE("outbox: a skipped message does not reach a receiver that returns",
                          received.push_back(note.id());
                        }};
                      },
-                     {.partitions = 1, .roles = {"absent"}});
+                     {.partitions = 1,
+                      .roles = {"absent"},
+                      .durability = troupe::durability::none});
   c.run_for(1s);
   for (std::uint64_t id : {1, 2}) {
     auto request = step(id);

@@ -76,7 +76,7 @@ TEST_CASE("split: messages to partition actors arrive once and in order",
     options.roles = {"absent"};
   auto actors = c.spawn_region(
       "actors",
-      [&](troupe::stateful_partition<Record>*) -> caf::behavior {
+      [&](troupe::partition*) -> caf::behavior {
         return {[&](const std::string& key, const Note& note) {
           received[key].push_back(note.id());
         }};

@@ -19,6 +19,7 @@ const troupe::entity_options in_memory{4, troupe::durability::none};
 troupe::node_options patient_node() {
   troupe::node_options options;
   options.settings = *troupe::settings_preset("wan");
+  options.temporary_data = true;
   return options;
 }
 

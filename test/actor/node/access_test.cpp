@@ -187,6 +187,7 @@ TEST_CASE("node: others hear an HTTP address that they can use",
   };
   auto options = with_http("a");
   CHECK(http_of(options) == "127.0.0.1");
+  options.insecure = true;
   options.http = "0.0.0.0:0"; // where its links are
   CHECK(http_of(options) == "127.0.0.1");
   options.http_advertise = "n1.example:80";
@@ -265,6 +266,7 @@ TEST_CASE(
   int count = static_cast<int>(args.size());
   args.push_back(nullptr);
   REQUIRE_FALSE(read_options(options, count, args.data()));
+  options.insecure = true;
   node a{options};
   REQUIRE_FALSE(a.start());
   CHECK(ask_as("", a, "GET", "/v1/status")["http"] == "200");

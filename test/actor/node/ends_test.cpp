@@ -45,7 +45,7 @@ TEST_CASE("ends: hooks end with their actor, and what they hold",
         self->on_event([held](const std::string&, const Int64Value&) {});
         return mirror(self);
       },
-      {.partitions = 1});
+      {.partitions = 1, .disposable = true});
   REQUIRE_FALSE(n.start());
   REQUIRE(answers(n, r));
   n.stop(GENERATE(node::stop_kind::now, node::stop_kind::drain));
@@ -252,7 +252,7 @@ TEST_CASE("ends: states are saved though the working directory is another",
           self->on_load([&](std::string_view bytes) { loaded = bytes; });
           return mirror(self);
         },
-        {.partitions = 1});
+        {.partitions = 1, .durability = durability::none});
     REQUIRE_FALSE(n.start());
     REQUIRE(answers(n, r));
     fs::current_path("elsewhere");

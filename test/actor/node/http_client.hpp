@@ -18,6 +18,7 @@ inline node_options with_http(const std::string& name) {
   out.name = name;
   out.listen = "127.0.0.1:0";
   out.http = "127.0.0.1:0";
+  out.temporary_data = true;
   return out;
 }
 

@@ -76,7 +76,7 @@ node_options named(const std::string& name) {
 TEST_CASE("node: one process with no option at all", "[actor][node]") {
   node n;
   auto doubled = n.spawn_region("doubler", doubler);
-  auto counted = n.spawn_region("counter", counter);
+  auto counted = n.spawn_region("counter", counter, {.disposable = true});
   auto added = n.spawn_region<adder>("adder", {}, 5);
   CHECK(ask(n, doubled, std::string{"k"}, 1)
         == -static_cast<int>(errc::wrong_state));
@@ -194,6 +194,7 @@ TEST_CASE("node: [AR-8] one that comes back on its directory and port is the "
     node n{options};
     region_options few;
     few.partitions = 4;
+    few.durability = durability::none;
     auto r = n.spawn_region("keeper", keeper, few);
     REQUIRE_FALSE(n.start());
     CHECK(n.name() == "one");
@@ -237,6 +238,7 @@ TEST_CASE("node: two nodes share a region, and one takes all when the other "
           "[actor][node]") {
   region_options few;
   few.partitions = 8;
+  few.disposable = true;
   node_options a = named("a");
   a.settings.stabilisation = 100ms;
   node_options b = named("b");

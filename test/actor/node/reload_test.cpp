@@ -99,7 +99,7 @@ TEST_CASE("reload: callers are asked for at the address that is in force",
 TEST_CASE("reload: a port is told of as open until it is closed",
           "[actor][node]") {
   configured x;
-  auto always = local_http() + open_links();
+  auto always = local_http() + open_links() + "insecure = true\n";
   x.start(always);
   x.files.put("key.pem", "none yet");
   CHECK(x.reload(always + x.keys()).why);

@@ -11,7 +11,8 @@ using namespace troupe::test;
 TEST_CASE("testing: nodes share a region and answer from anywhere",
           "[actor][testing]") {
   cluster c{3};
-  auto logs = c.spawn_region("log", logger, {.partitions = 8});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 8, .durability = durability::none});
   c.settle();
   INFO(c.picture());
   std::set<std::size_t> owners;
@@ -31,8 +32,10 @@ TEST_CASE("testing: the same seed gives the same run, another one does not",
           "[actor][testing]") {
   auto run = [](std::uint64_t seed) {
     cluster c{3, seed};
-    auto logs = c.spawn_region("log", logger, {.partitions = 4});
-    auto more = c.spawn_region("more", logger, {.partitions = 4});
+    auto logs = c.spawn_region(
+        "log", logger, {.partitions = 4, .durability = durability::none});
+    auto more = c.spawn_region(
+        "more", logger, {.partitions = 4, .durability = durability::none});
     c.settle();
     for (int i = 0; i < 20; ++i) {
       logs.tell(static_cast<std::size_t>(i % 3), "k" + std::to_string(i), i);
@@ -86,7 +89,8 @@ TEST_CASE("testing: an error is thrown with its code, an answer with another "
           "type too",
           "[actor][testing]") {
   cluster c{2};
-  auto logs = c.spawn_region("log", logger, {.partitions = 4});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 4, .durability = durability::none});
   c.settle();
   CHECK_THROWS_AS(logs.ask<int>(0, "alice", whole), testing::refused);
   try {
@@ -110,7 +114,8 @@ TEST_CASE("testing: an error is thrown with its code, an answer with another "
 TEST_CASE("testing: what does not come true is thrown with a picture",
           "[actor][testing]") {
   cluster c{3, 5};
-  auto logs = c.spawn_region("log", logger, {.partitions = 4});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 4, .durability = durability::none});
   c.settle();
   c.cut(0, 2);
   c.crash(1);
@@ -135,7 +140,8 @@ TEST_CASE("testing: what does not come true is thrown with a picture",
 TEST_CASE("testing: actors of the test's own send in a node's system",
           "[actor][testing]") {
   cluster c{2};
-  auto logs = c.spawn_region("log", logger, {.partitions = 4});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 4, .durability = durability::none});
   auto seen = std::make_shared<std::vector<event>>();
   auto got = std::make_shared<std::string>();
   auto hears = c.system(1).spawn([seen](caf::event_based_actor*) {
@@ -237,7 +243,8 @@ TEST_CASE("testing: a run of many seeds names the one that failed",
 
 TEST_CASE("testing: a cluster does not run inside itself", "[actor][testing]") {
   cluster c{1};
-  c.spawn_region("log", logger, {.partitions = 1});
+  c.spawn_region("log", logger,
+                 {.partitions = 1, .durability = durability::none});
   c.settle();
   c.system(0).spawn([&c] { CHECK_THROWS_AS(c.run_for(1s), std::logic_error); });
   c.run_for(1ms);

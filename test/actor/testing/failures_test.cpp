@@ -48,7 +48,8 @@ TEST_CASE("testing: a partition that cannot be saved stays, with its state",
           "[actor][testing]") {
   cluster c{2};
   auto now = std::make_shared<trouble>();
-  auto logs = c.spawn_region("log", troubled(now), {.partitions = 1});
+  auto logs = c.spawn_region("log", troubled(now),
+                             {.partitions = 1, .durability = durability::none});
   c.settle();
   auto owner = *logs.owner(0);
   auto before = logs.epoch(0);
@@ -79,7 +80,8 @@ TEST_CASE("testing: a state that does not load is kept until it does",
   INFO("on_load " << loads << ", restart " << restarts << ", again " << again);
   cluster c{2};
   auto now = std::make_shared<trouble>();
-  auto logs = c.spawn_region("log", troubled(now), {.partitions = 1});
+  auto logs = c.spawn_region("log", troubled(now),
+                             {.partitions = 1, .durability = durability::none});
   c.settle();
   logs.tell(0, "alice", 1);
   c.settle();

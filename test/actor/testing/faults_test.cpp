@@ -43,7 +43,8 @@ TEST_CASE("testing: a move under messages keeps the order and loses nothing",
           "[actor][testing]") {
   testing::for_each_seed(1, troupe::test::scaled(10), [](std::uint64_t seed) {
     cluster c{3, seed};
-    auto logs = c.spawn_region("log", logger, {.partitions = 4});
+    auto logs = c.spawn_region(
+        "log", logger, {.partitions = 4, .durability = durability::none});
     c.settle();
     auto p = logs.partition_of("alice");
     for (int i = 0; i < 120; ++i) {
@@ -81,7 +82,7 @@ TEST_CASE("testing: the hooks run in their order, with what was saved",
         });
         return caf::behavior{[](const std::string&, int x) { return x; }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .durability = durability::none});
   c.settle();
   auto first = r.epoch(0);
   r.move(0u, 1 - *r.owner(0u));
@@ -96,7 +97,8 @@ TEST_CASE("testing: a crash leaves requests unknown, and partitions to others",
           "[actor][testing]") {
   cluster c{3};
   auto r = c.spawn_region("r", silent, {.partitions = 3});
-  auto logs = c.spawn_region("log", logger, {.partitions = 3});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 3, .durability = durability::none});
   c.settle();
   auto owner = *logs.owner("alice");
   auto other = (owner + 1) % 3;
@@ -223,7 +225,7 @@ TEST_CASE("testing: a state larger than any frame moves, and arrives whole",
             },
         };
       },
-      {.partitions = 1});
+      {.partitions = 1, .durability = durability::none});
   c.settle();
   r.tell(0, to_partition{0, "k"}, std::uint64_t{17u << 20});
   auto before = r.ask<std::uint64_t>(0, to_partition{0, "k"}, whole);
@@ -241,7 +243,8 @@ TEST_CASE("testing: an announced restart keeps partitions and their state, a "
           "[actor][testing]") {
   bool announced = GENERATE(true, false);
   cluster c{3};
-  auto logs = c.spawn_region("log", logger, {.partitions = 6});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 6, .durability = durability::none});
   c.settle();
   auto owner = *logs.owner("alice");
   logs.tell(owner, "alice", 1);
@@ -266,7 +269,8 @@ TEST_CASE("testing: an announced restart keeps partitions and their state, a "
 TEST_CASE("testing: a drained node gives everything away and is gone",
           "[actor][testing]") {
   cluster c{4}; // of three it would keep its vote
-  auto logs = c.spawn_region("log", logger, {.partitions = 6});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 6, .durability = durability::none});
   c.settle();
   for (int i = 0; i < 10; ++i)
     logs.tell(0, "k" + std::to_string(i), i);
@@ -335,7 +339,8 @@ TEST_CASE("testing: what an actor spawned ends with its node",
 TEST_CASE("testing: a whole cluster crashes and comes back with its map",
           "[actor][testing]") {
   cluster c{3};
-  auto logs = c.spawn_region("log", logger, {.partitions = 6});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 6, .durability = durability::none});
   c.settle();
   auto before = c.events().size();
   for (std::size_t i = 0; i < 3; ++i)
@@ -362,7 +367,7 @@ TEST_CASE(
         return caf::behavior{
             [=](const std::string& key, int) { return self->state += key; }};
       },
-      {.partitions = 1});
+      {.partitions = 1, .durability = durability::none});
   r.ask(0, "a", 0);
   auto last = GENERATE(0u, 1u, 2u);
   c.drain((last + 1) % 3);
@@ -399,7 +404,8 @@ TEST_CASE("testing: what waits in a mailbox ends with its process",
 TEST_CASE("testing: an actor finds the router of its own node",
           "[actor][testing]") {
   cluster c{3};
-  auto logs = c.spawn_region("log", logger, {.partitions = 3});
+  auto logs = c.spawn_region("log", logger,
+                             {.partitions = 3, .durability = durability::none});
   auto front = c.spawn_region("front", [logs](partition* self) {
     return caf::behavior{[=](const std::string& key, int x) {
       self->send(logs.router(self->system()), key, x);

@@ -254,6 +254,9 @@ TEST_CASE(
                           {.partitions = 1});
   r.ask(0, "k", 1);
   c.run_for(10ms);
+  CHECK(calls == 0); // there is no list yet
+  r.set_keys(0, {});
+  c.run_for(10ms);
   CHECK(calls == 1);
   for (int i = 1; i < 20; ++i) {
     r.set_keys(0, numbered(0, i));

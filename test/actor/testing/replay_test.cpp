@@ -23,7 +23,8 @@ list(stateful_partition<std::map<std::string, std::string>>* self) {
 TEST_CASE("streams: who starts without its state gets the whole stream again",
           "[actor][testing]") {
   cluster c{3};
-  auto lists = c.spawn_region("list", list, {.partitions = 6});
+  auto lists =
+      c.spawn_region("list", list, {.partitions = 6, .disposable = true});
   c.settle();
   testing::stream numbers{c, "NUMBERS", lists, true};
   std::map<std::string, std::string> due;

@@ -87,7 +87,7 @@ TEST_CASE("stops: who never ends asking moves, though on_save has thrown once",
                                });
                                return out;
                              },
-                             {.partitions = 1});
+                             {.partitions = 1, .durability = durability::none});
   c.settle();
   logs.tell(0, "alice", 1);
   auto next = 1 - *logs.owner(0);
@@ -114,7 +114,9 @@ TEST_CASE("stops: a start that throws behind an await keeps the state, also "
         });
         return logger(self);
       },
-      {.partitions = 1, .on_exception = exception_policy::restart});
+      {.partitions = 1,
+       .on_exception = exception_policy::restart,
+       .durability = durability::none});
   c.settle();
   logs.tell(0, "alice", 1);
   REQUIRE(logs.ask<std::string>(0, "alice", whole) == "1 ");

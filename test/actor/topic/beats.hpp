@@ -87,16 +87,18 @@ struct drum {
 struct drum_actor : troupe::typed_partition<drum, Boards> {
   using typed_partition::typed_partition;
 
-  Board& board(const std::string& key) {
-    return (*state.mutable_by_key())[key];
+  const Board& board(const std::string& key) const {
+    auto found = state.by_key().find(key);
+    return found == state.by_key().end() ? Board::default_instance()
+                                         : found->second;
   }
 
   caf::behavior make_behavior() override {
     on_event([this](const std::string& key, const Tick& m) {
-      board(key).set_last(m.id());
+      (*state.mutable_by_key())[key].set_last(m.id());
     });
     on_event([this](const std::string& key, const Whisper& change) {
-      board(key).add_changes(change.name());
+      (*state.mutable_by_key())[key].add_changes(change.name());
     });
     once([](const Follow& m) { return m.name(); });
     on_start([](troupe::epoch) {

@@ -26,7 +26,8 @@ struct stuck_drum : drum_actor {
 TEST_CASE("presence: a change behind a handler that a drain ends is not lost",
           "[actor][topic]") {
   troupe::testing::cluster c{3};
-  auto drums = c.spawn_region<stuck_drum>({.partitions = 1});
+  auto drums = c.spawn_region<stuck_drum>(
+      {.partitions = 1, .durability = troupe::durability::none});
   c.settle();
   auto owner = *drums.owner(0u), node = (owner + 1) % 3;
   auto ann = std::make_shared<heard>();

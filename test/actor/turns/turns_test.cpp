@@ -59,7 +59,8 @@ TEST_CASE("turns: a chain that never ends is cut", "[actor][turns]") {
   troupe::testing::cluster c{3};
   past = {};
   past.cluster = &c;
-  c.spawn_region<endless>({.partitions = 6});
+  c.spawn_region<endless>(
+      {.partitions = 6, .durability = troupe::durability::none});
   c.settle();
   CHECK_THAT(c.ask<worker>("a", Work{}).get().why(), has_text("hop_limit"));
   CHECK(past.frames == 65);
@@ -135,7 +136,8 @@ TEST_CASE("turns: an actor's message to itself takes its turn too",
   troupe::testing::cluster c{1};
   past = {};
   past.cluster = &c;
-  c.spawn_region<reminding>({.partitions = 1});
+  c.spawn_region<reminding>(
+      {.partitions = 1, .durability = troupe::durability::none});
   c.spawn_region<sleeper_actor>({.partitions = 1});
   c.settle();
   auto deposit = [] { return plan("k", {.sleep = 5ms, .amount = 1}); };

@@ -109,7 +109,8 @@ TEST_CASE("ask: a CAF typed actor uses request on the typed handle",
           "[actor][typed]") {
   using player = caf::typed_actor<caf::reacts_to<int>>;
   room_cluster c;
-  auto matchmakers = c.spawn_region<matchmaker_actor>();
+  auto matchmakers = c.spawn_region<matchmaker_actor>(
+      {.durability = troupe::durability::none});
   std::vector<std::int64_t> totals;
   auto count = [&](const Total& total) { totals.push_back(total.value()); };
   auto play = [&](player::pointer self) -> player::behavior_type {
@@ -163,7 +164,8 @@ TEST_CASE("ask: a procedure asks and tells partition actors",
 TEST_CASE("ask_all: each partition answers once, or has its own error",
           "[actor][typed]") {
   troupe::testing::cluster c{3};
-  auto rooms = c.spawn_region<room_actor>({.partitions = 700});
+  auto rooms = c.spawn_region<room_actor>(
+      {.partitions = 700, .durability = troupe::durability::none});
   c.settle();
   auto all = *c.ask_all<room>(add(1)).get();
   REQUIRE(all.size() == 700);
@@ -191,7 +193,8 @@ TEST_CASE("ask_all: each partition answers once, or has its own error",
 TEST_CASE("ask_all: a node that hangs costs only its own partitions",
           "[actor][typed]") {
   troupe::testing::cluster c{3};
-  auto rooms = c.spawn_region<room_actor>({.partitions = 1024});
+  auto rooms = c.spawn_region<room_actor>(
+      {.partitions = 1024, .durability = troupe::durability::none});
   c.settle();
   c.pause(2);
   auto all = *c.via(0).ask_all<room>(Read{}).timeout(500ms).get();
@@ -202,7 +205,8 @@ TEST_CASE("ask_all: a node that hangs costs only its own partitions",
 TEST_CASE("ask_all: too many at once are refused, until some have ended",
           "[actor][typed]") {
   troupe::testing::cluster c{1};
-  c.spawn_region<room_actor>({.partitions = 300});
+  c.spawn_region<room_actor>(
+      {.partitions = 300, .durability = troupe::durability::none});
   c.settle();
   std::map<errc, int> ended;
   for (int i = 0; i < 70; ++i)
@@ -305,7 +309,8 @@ TEST_CASE("typed region: untyped senders and untyped regions work with it",
   }
   SECTION("an untyped region") {
     troupe::testing::cluster c{3};
-    c.spawn_region("room", untyped_room, {.partitions = 3});
+    c.spawn_region("room", untyped_room,
+                   {.partitions = 3, .durability = troupe::durability::none});
     c.settle();
     CHECK(c.via(node).ask<room>("a", add(2)).get()->value() == 2);
     CHECK_THAT(c.via(node).ask<room>("a", Read{}).get().why(),
@@ -325,7 +330,9 @@ TEST_CASE("untyped region: a simulation can refuse what works only locally",
           "[actor][typed]") {
   bool checks = GENERATE(false, true);
   troupe::testing::cluster c{1, {.checks_local_messages = checks}};
-  auto rooms = c.spawn_region("room", untyped_room, {.partitions = 1});
+  auto rooms =
+      c.spawn_region("room", untyped_room,
+                     {.partitions = 1, .durability = troupe::durability::none});
   c.settle();
   CHECK(rooms.request(0, "a", local_only{}).code()
         == (checks ? errc::unknown_type : errc::none));
@@ -334,7 +341,8 @@ TEST_CASE("untyped region: a simulation can refuse what works only locally",
 
 TEST_CASE("singleton: it has one actor, whose state moves", "[actor][typed]") {
   troupe::testing::cluster c{3};
-  auto one = c.spawn_region<matchmaker_actor>({.partitions = 7});
+  auto one = c.spawn_region<matchmaker_actor>(
+      {.partitions = 7, .durability = troupe::durability::none});
   c.settle();
   CHECK(one.partitions() == 1);
   c.tell<matchmaker>(Bump{});

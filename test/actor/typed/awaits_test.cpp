@@ -215,7 +215,8 @@ TEST_CASE("await: a handler that asks through the node is refused",
     }
   };
   troupe::testing::cluster c{1};
-  c.spawn_region<careless>({.partitions = 1});
+  c.spawn_region<careless>(
+      {.partitions = 1, .durability = troupe::durability::none});
   c.settle();
   CHECK_THAT(c.ask<room>("a", Relay{}).get().why(), has_text("ask(self, ...)"));
 }
@@ -234,7 +235,8 @@ TEST_CASE("await: a handler that awaits a call of its node is refused",
   };
   troupe::testing::cluster c{1};
   cluster = &c;
-  c.spawn_region<careless>({.partitions = 1});
+  c.spawn_region<careless>(
+      {.partitions = 1, .durability = troupe::durability::none});
   c.host<vault>({.partitions = 1});
   c.settle();
   CHECK_THAT(c.ask<room>("a", Relay{}).get().why(), has_text("own ask()"));

@@ -14,7 +14,8 @@ using troupe::test::with_http;
 TEST_CASE("hot key: health and the load name a key that blocks messages",
           "[actor][typed]") {
   troupe::node node{with_http("n")};
-  auto rooms = node.spawn_region<room_actor>({.partitions = 1});
+  auto rooms = node.spawn_region<room_actor>(
+      {.partitions = 1, .durability = troupe::durability::none});
   REQUIRE_FALSE(node.start());
   auto says = [&](const std::string& path, const std::string& text) {
     return ask_http(node, "GET", path).body.contains(text);
@@ -35,7 +36,8 @@ TEST_CASE("hot key: health and the load name a key that blocks messages",
 TEST_CASE("hot key: health reports exceptions and timeouts, if they are many",
           "[actor][typed]") {
   troupe::node node{with_http("n")};
-  auto rooms = node.spawn_region<room_actor>({.partitions = 4});
+  auto rooms = node.spawn_region<room_actor>(
+      {.partitions = 4, .durability = troupe::durability::none});
   REQUIRE_FALSE(node.start());
   auto says = [&](const std::string& text) {
     return ask_http(node, "GET", "/v1/health").body.contains(text);
@@ -77,9 +79,10 @@ TEST_CASE("hot key: another key does not wait for its whole backlog",
     int bumps = 0;
   };
   std::promise<void> queued;
-  troupe::node node;
-  auto rooms =
-      node.spawn_region<slow>({.partitions = 1}, queued.get_future().share());
+  troupe::node node{with_http("n")};
+  auto rooms = node.spawn_region<slow>(
+      {.partitions = 1, .durability = troupe::durability::none},
+      queued.get_future().share());
   REQUIRE_FALSE(node.start());
   REQUIRE(rooms.ask("quiet", Read{}).get());
   for (int i = 0; i < backlog; ++i)

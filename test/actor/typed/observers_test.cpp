@@ -129,7 +129,8 @@ TEST_CASE("observe: a slow observer gets one gap with the newest view",
       });
   caf::anon_send(seen.start(c, 0), blocker);
   c.run_for(1ms);
-  auto rooms = c.spawn_region<room_actor>({.partitions = 2100});
+  auto rooms = c.spawn_region<room_actor>(
+      {.partitions = 2100, .durability = troupe::durability::none});
   c.settle();
   REQUIRE(seen.kinds.empty());
   caf::anon_send(blocker, caf::ok_atom::value);

@@ -13,8 +13,10 @@ namespace {
 
 struct served_rooms {
   served_rooms() {
-    node.spawn_region<room_actor>({.partitions = 12});
-    node.spawn_region<matchmaker_actor>();
+    node.spawn_region<room_actor>(
+        {.partitions = 12, .durability = troupe::durability::none});
+    node.spawn_region<matchmaker_actor>(
+        {.durability = troupe::durability::none});
     node.host<vault>({.partitions = 1, .durability = troupe::durability::none});
     REQUIRE_FALSE(node.start());
     REQUIRE(node.ask<room>("a", Read{}).get());

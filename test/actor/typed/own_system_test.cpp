@@ -29,6 +29,7 @@ troupe::node_options quiet(std::vector<std::string> join = {}) {
   troupe::node_options options;
   options.join = std::move(join);
   options.log = "error";
+  options.temporary_data = true;
   return options;
 }
 
@@ -78,11 +79,13 @@ TEST_CASE("own system: two nodes serve the program's actors across a drain",
     CHECK(system.render(troupe::make_error(errc::moved, "away"))
           == "moved: away");
   auto first = std::make_unique<troupe::node>(system, quiet());
-  first->spawn_region<room_actor>({.partitions = 12});
+  first->spawn_region<room_actor>(
+      {.partitions = 12, .durability = troupe::durability::none});
   REQUIRE_FALSE(first->start());
   CHECK(&first->system() == &system);
   troupe::node second{system, quiet({first->address()})};
-  auto rooms = second.spawn_region<room_actor>({.partitions = 12});
+  auto rooms = second.spawn_region<room_actor>(
+      {.partitions = 12, .durability = troupe::durability::none});
   REQUIRE_FALSE(second.start());
   REQUIRE(eventually([&] { // a drain needs the second host in the map
     auto view = second.view();
@@ -212,7 +215,8 @@ TEST_CASE("own system: a node leaves no actor behind", "[actor][typed]") {
   int views = 0;
   for (bool starts : {false, true}) {
     troupe::node node{system, quiet()};
-    node.spawn_region<room_actor>({.partitions = 12});
+    node.spawn_region<room_actor>(
+        {.partitions = 12, .durability = troupe::durability::none});
     node.observe(
         [&](const troupe::cluster_view&, const troupe::event&) { ++views; });
     if (starts)
@@ -251,7 +255,7 @@ TEST_CASE("own system: a remote sender is not a local one with the same id",
 TEST_CASE("singleton: its CAF handle works on a node without its declaration",
           "[actor][typed]") {
   troupe::node host{quiet()};
-  host.spawn_region<matchmaker_actor>();
+  host.spawn_region<matchmaker_actor>({.durability = troupe::durability::none});
   REQUIRE_FALSE(host.start());
   troupe::node other{quiet({host.address()})};
   auto untyped = other.proxy_region(matchmaker::name, {.partitions = 1});
@@ -265,7 +269,8 @@ TEST_CASE("singleton: its CAF handle works on a node without its declaration",
 TEST_CASE("node: a handle may outlive a node that has its own system",
           "[actor][typed]") {
   auto node = std::make_unique<troupe::node>(quiet());
-  auto rooms = node->spawn_region<room_actor>({.partitions = 12});
+  auto rooms = node->spawn_region<room_actor>(
+      {.partitions = 12, .durability = troupe::durability::none});
   REQUIRE_FALSE(node->start());
   std::atomic<int> replies{0};
   std::jthread thread{[&](const std::stop_token& stop) {

@@ -17,7 +17,8 @@ TEST_CASE("on_pause: it ends a waiting request, so the move is quick",
 TEST_CASE("on_pause: it can pass a waiting request on to the next owner",
           "[actor][typed]") {
   room_cluster c;
-  auto one = c.spawn_region<matchmaker_actor>();
+  auto one = c.spawn_region<matchmaker_actor>(
+      {.durability = troupe::durability::none});
   c.settle();
   auto first = c.begin(c.via(GENERATE(0, 1, 2)).ask<matchmaker>(seek("ann")));
   c.run_for(1s);
@@ -117,7 +118,8 @@ TEST_CASE("typed region: a promise in a member does not keep an ended actor",
   };
   std::weak_ptr<int> last;
   troupe::testing::cluster c{3};
-  auto rooms = c.spawn_region<forgetful>({.partitions = 1}, &last);
+  auto rooms = c.spawn_region<forgetful>(
+      {.partitions = 1, .durability = troupe::durability::none}, &last);
   c.settle();
   auto first = last;
   auto owner = *rooms.owner(0u);

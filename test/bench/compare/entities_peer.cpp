@@ -58,6 +58,7 @@ int main(int argc, char** argv) {
   troupe::node_options options;
   if (auto join = args.text("join"); !join.empty())
     options.join = {join};
+  options.temporary_data = true;
   troupe::node node{options};
   troupe::entity_options in_memory{.durability = troupe::durability::none};
   options.join.empty() ? node.host<echo>(in_memory)

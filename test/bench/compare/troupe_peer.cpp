@@ -83,6 +83,7 @@ troupe::region_options region_options(const arguments& args,
   troupe::region_options out;
   out.partitions = role == "entry" ? 64 : args.partitions();
   out.roles = {role};
+  out.disposable = true;
   return out;
 }
 

@@ -4,7 +4,6 @@
 //   request --join ADDRESS --outstanding N  asks that echo their payload
 #include <unistd.h>
 
-#include <google/protobuf/empty.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 
 #include "entity_load.hpp"
@@ -13,14 +12,13 @@ namespace {
 
 using namespace compare;
 using google::protobuf::BytesValue;
-using google::protobuf::Empty;
 
 struct echo {
   static constexpr auto name = "bench";
   using api = troupe::messages<BytesValue(BytesValue)>;
 };
 
-struct echo_actor : troupe::typed_partition<echo, Empty> {
+struct echo_actor : troupe::typed_partition<echo> {
   using typed_partition::typed_partition;
   BytesValue on(const std::string&, const BytesValue& m) { return m; }
 };

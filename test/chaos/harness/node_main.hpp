@@ -18,7 +18,8 @@ struct node_main {
   CLI::App app;
   CLI::App* sub;
   node_options options;
-  region_options region; // "counter", which the tests look at
+  // Of "counter", which the tests look at.
+  region_options region{.durability = durability::none};
   std::vector<std::string> set;
 
   explicit node_main(const std::string& program) : app{"A node", program} {

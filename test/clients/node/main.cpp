@@ -89,7 +89,8 @@ int main(int argc, char** argv) {
     if (app.setting("proxies_ticker", false))
       app.proxy<ticker>(options);
     if (app.setting("score", false))
-      app.node().spawn_region<score_actor>();
+      app.node().spawn_region<score_actor>(
+          {.durability = troupe::durability::none});
     app.node().spawn_region(
         "actor", count_in_actor,
         {.partitions = 3, .durability = troupe::durability::replicated});

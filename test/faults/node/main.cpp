@@ -184,7 +184,9 @@ int main(int argc, char** argv) {
     });
     if (!exists("rolled_back"))
       app.host<customer>({.partitions = 3});
-    node.spawn_region("memory", actor, {.partitions = 3});
+    node.spawn_region(
+        "memory", actor,
+        {.partitions = 3, .durability = troupe::durability::none});
     auto region =
         node.spawn_region("actor", actor,
                           {.partitions = app.setting("partitions", 12u),

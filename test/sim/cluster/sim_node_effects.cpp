@@ -197,6 +197,10 @@ void sim_node::perform(stop_actor& x) {
   }
   env e{*this, x.key, here};
   here.slot.close(e);
+  if (x.at_once) {
+    here.actor->saves_at_once = true;
+    return poke(x.key);
+  }
   // Now and then it does not get there before the deadline.
   auto deadline =
       world_.luck().one_in(8)
@@ -292,7 +296,7 @@ void sim_node::poke(partition_key key) {
     auto& a = *here.actor;
     if (a.killed)
       return finish(key, false);
-    if (a.out_of_time && gate_open(key))
+    if (a.saves_at_once || (a.out_of_time && gate_open(key)))
       return finish(key, true);
     if (a.mailbox.empty())
       return;

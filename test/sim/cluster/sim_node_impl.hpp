@@ -17,8 +17,9 @@ struct sim_node::actor {
   bool durable = false;
   bool busy = false;
   bool killed = false;
-  bool out_of_time = false; // the stop deadline has passed
-  bool overruns = false;    // busy for longer than a handler may be
+  bool out_of_time = false;   // the stop deadline has passed
+  bool saves_at_once = false; // even without a lease
+  bool overruns = false;      // busy for longer than a handler may be
   std::deque<item> mailbox;
   partition_state given;
   troupe::epoch source;

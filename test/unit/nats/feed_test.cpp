@@ -7,6 +7,8 @@
 #include <map>
 #include <mutex>
 
+#include <google/protobuf/wrappers.pb.h>
+
 #include <troupe/nats.hpp>
 
 #include "post_office.hpp"
@@ -46,6 +48,24 @@ public:
 
 private:
   book& in_;
+};
+
+struct gate {
+  static constexpr auto name = "gate";
+  using api = messages<void(google::protobuf::BoolValue)>;
+};
+
+struct gate_actor : typed_partition<gate> {
+  gate_actor(caf::actor_config& cfg, partition_context context,
+             std::atomic<int>* count)
+      : typed_partition(cfg, std::move(context)), calls(count) {}
+
+  reply<void> on(const std::string& key, const google::protobuf::BoolValue&) {
+    ++*calls;
+    return key == "bad" ? reject{"not you"} : reply<void>{};
+  }
+
+  std::atomic<int>* calls;
 };
 
 std::uint64_t messages_in(const test::post_office& of, const char* stream) {
@@ -171,6 +191,35 @@ TEST_CASE("feed: a work queue is empty once all is done, each once and in "
         != std::string::npos);
   CHECK(messages_in(office, "FAILED") == 1);
   natsMsg_Destroy(failed);
+}
+
+TEST_CASE("feed: a rejected message is set aside at once", "[actor][nats]") {
+  test::post_office office;
+  office.add_stream("IN", "in.>");
+  office.add_stream("FAILED", "failed.>");
+  for (auto subject : {"in.bad", "in.good"})
+    REQUIRE(
+        js_Publish(nullptr, office.streams, subject, "", 0, nullptr, nullptr)
+        == NATS_OK);
+  std::atomic<int> calls{0};
+  nats::client nats{{.servers = {office.url()}}};
+  node_options options;
+  options.temporary_data = true;
+  node by{options};
+  auto gates = by.spawn_region<gate_actor>(
+      {.partitions = 1,
+       .durability = GENERATE(durability::none, durability::replicated)},
+      &calls);
+  REQUIRE_FALSE(nats.feed(by, gates,
+                          {.stream = "IN",
+                           .subject = "in.{{key}}",
+                           .type = "google.protobuf.BoolValue",
+                           .failed = "failed.in"}));
+  REQUIRE_FALSE(by.start());
+  CHECK(chaos::eventually(
+      30s, [&] { return messages_in(office, "FAILED") == 1 && calls >= 2; }));
+  by.stop();
+  CHECK(calls == 2);
 }
 
 TEST_CASE("feed: a backlog waits for an outlet, which loses none of its output",

@@ -60,7 +60,8 @@ TEST_CASE("queue: who publishes and waits gets the partition's answer",
   test::post_office office;
   nats::client nats{{.servers = {office.url()}}};
   node by{node_options{}};
-  auto sums = by.spawn_region("sum", adder, {.partitions = 8});
+  auto sums =
+      by.spawn_region("sum", adder, {.partitions = 8, .disposable = true});
   CHECK(nats.feed(by, sums, {}));
   REQUIRE_FALSE(nats.feed(by, sums, {.subject = "sum.{{key}}.add"}));
   REQUIRE_FALSE(by.start());
@@ -107,7 +108,8 @@ TEST_CASE("queue: a reader that was killed gets no share of the messages",
   auto answers = [&] { return ask(office, "sum.a.add", "", "hi") == "  hi"; };
   node first{node_options{}}, second{node_options{}};
   for (auto* by : {&first, &second}) {
-    auto sums = by->spawn_region("sum", adder, {.partitions = 8});
+    auto sums =
+        by->spawn_region("sum", adder, {.partitions = 8, .disposable = true});
     REQUIRE_FALSE(nats.feed(*by, sums, {.subject = "sum.{{key}}.add"}));
   }
   REQUIRE_FALSE(first.start());
@@ -193,7 +195,8 @@ TEST_CASE("queue: health names a subject that is not allowed, until it is",
   node_options options;
   options.http = "127.0.0.1:0";
   node by{options};
-  auto sums = by.spawn_region("sum", adder, {.partitions = 8});
+  auto sums =
+      by.spawn_region("sum", adder, {.partitions = 8, .disposable = true});
   REQUIRE_FALSE(nats.feed(by, sums, {.subject = "sum.{{key}}.add"}));
   REQUIRE_FALSE(by.start());
   chaos::http_client asked{by.http_address()};

@@ -115,7 +115,9 @@ TEST_CASE("static partitions: a subject without the number is read for the "
   }
   CHECK(out->flush(10s) == 0);
   seen got;
-  node one{node_options{}};
+  node_options options;
+  options.temporary_data = true;
+  node one{options};
   auto mail = one.spawn_region<postman>(
       "mail", {.partitions = 3, .only = ordinal{1}}, std::ref(got));
   nats::feed_options how{.stream = "MAIL", .subject = "mail.{{key}}"};
@@ -135,7 +137,9 @@ TEST_CASE(
   nats::client nats{{.servers = {office.url()}}};
   test::Add add;
   seen got;
-  node one{node_options{}};
+  node_options options;
+  options.temporary_data = true;
+  node one{options};
   auto mail = one.spawn_region<postman>(
       "mail", {.partitions = 3, .only = ordinal{1}}, std::ref(got));
   REQUIRE_FALSE(nats.feed(one, mail,

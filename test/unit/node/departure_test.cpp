@@ -238,9 +238,11 @@ TEST_CASE("node: the last one without room for a state says so, and ends",
   CHECK_FALSE(ended(l));
   l.core->state_refused(l.now, here, at);
   l.pass(10ms);
+  l.pass(10ms); // it has tried once more
   REQUIRE(ended(l));
   auto& end = std::get<departing>(l.effects[l.place<departing>()]);
   CHECK(end.last);
+  CHECK_FALSE(end.has_saved_alone);
   CHECK(end.kept == 1);
 }
 
@@ -287,6 +289,16 @@ TEST_CASE("node: a pause of its own does not end a drain", "[unit][node]") {
   CHECK(l.count<departing>() == 0);
   for (int i = 0; i < 300; ++i) // now nobody answers
     l.pass(10ms);
+  if (!was_heard) { // it ends, once it has saved [INV-HOST-10]
+    CHECK(std::get<stop_actor>(l.effects[l.place<stop_actor>()]).at_once);
+    auto at = l.core->map().find(here)->epoch;
+    l.core->actor_stopped(l.now, here, at, partition_state{});
+    l.pass(10ms);
+    CHECK_FALSE(ended(l));
+    l.core->state_kept(l.now, here, at);
+    l.pass(10ms);
+    CHECK(std::get<departing>(l.effects[l.place<departing>()]).has_saved_alone);
+  }
   CHECK(l.count<departing>() == 1);
 }
 
@@ -336,7 +348,8 @@ TEST_CASE("node: the last one begins nothing once it has ended",
           "[unit][node]") {
   lab l;
   l.running();
-  stop_for_restart(l);
+  auto at = stop_for_restart(l);
+  l.core->state_kept(l.now, here, at);
   l.run(down(2));
   l.run(down(3));
   l.core->depart(departure::goal::leave);

@@ -1,0 +1,120 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_set>
+
+#include <boost/intrusive/set.hpp>
+
+namespace troupe {
+
+/// A timer as it is set, logged and saved. It does not own its texts.
+struct key_timer {
+  using time = std::chrono::sys_time<std::chrono::milliseconds>;
+
+  std::string_view key;
+  std::string_view name;
+  std::string_view type{}; // of its message; empty: the timer has ended
+  std::string_view data{};
+  time due{};
+  std::chrono::milliseconds period{0}; // 0: it fires once
+  std::uint32_t failures = 0;          // of its handler, in a row
+};
+
+/// The timers of one partition actor, by key and name. A due timer is *taken*,
+/// and stays in the table until its handler's work counts.
+///
+/// In:         changes, and the cluster time as `now`.
+/// Out:        tickets of due timers; each change, for the log.
+/// Invariants: [INV-TIMER-1..3] in README.md.
+/// Threads:    none of its own; used inside one actor.
+class key_timers {
+public:
+  using time = key_timer::time;
+  using visitor = std::function<void(const key_timer&)>;
+  /// Names one firing. It is void once its timer is replaced or has ended.
+  using ticket = std::uint64_t;
+
+  /// Gets each change that `load` must repeat.
+  visitor on_change = [](const key_timer&) {};
+
+  std::size_t size() const { return all_.size(); }
+  std::optional<key_timer> find(std::string_view key,
+                                std::string_view name) const;
+  /// Sets or replaces the timer, or cancels it if it has no type.
+  void set(const key_timer& next, time now);
+  /// The same without `on_change`.
+  void load(const key_timer& next, time now);
+  /// Visits the timers in the order in which they fire.
+  void each(const visitor& visit) const;
+
+  // -- firing -----------------------------------------------------------------
+
+  std::optional<time> next_due() const;
+  std::optional<ticket> take_due(time now);
+  std::optional<key_timer> find(ticket which) const;
+  /// The firing counts: the timer ends, or its next period begins. A second
+  /// call has no effect.
+  void consume(ticket which, time now);
+  /// Unless the firing counts, it is repeated after a growing pause.
+  void fail(ticket which, time now);
+  /// The timer can be taken again.
+  void release(ticket which);
+  /// After the time has gone back, no repeating timer is more than a period
+  /// away.
+  void limit_periods(time now);
+
+private:
+  struct entry
+      : boost::intrusive::set_base_hook<boost::intrusive::optimize_size<true>> {
+    std::string bytes; // the key, the name and the message
+    const std::string* type = nullptr;
+    time due{};
+    time fires{}; // later than `due` after a failure
+    std::chrono::milliseconds period{0};
+    ticket taken = 0;
+    std::uint32_t key_bytes = 0;
+    std::uint16_t name_bytes = 0;
+    std::uint8_t failures = 0;
+    bool is_consumed = false;
+
+    key_timer view() const;
+  };
+  struct by_name {
+    using is_transparent = void;
+    using name = std::pair<std::string_view, std::string_view>;
+
+    static name of(const name& x) { return x; }
+    static name of(const entry& x);
+    std::size_t operator()(const name& x) const;
+    std::size_t operator()(const entry& x) const { return (*this)(of(x)); }
+    bool operator()(const auto& x, const auto& y) const {
+      return of(x) == of(y);
+    }
+  };
+  struct by_time {
+    bool operator()(const entry& x, const entry& y) const {
+      return x.fires < y.fires;
+    }
+  };
+
+  entry* taken_by(ticket which) const;
+  void erase(std::string_view key, std::string_view name);
+  void schedule(entry& one);
+
+  std::set<std::string, std::less<>> types_;
+  std::unordered_set<entry, by_name, by_name> all_;
+  // Each timer is in one of these two. [INV-TIMER-1]
+  boost::intrusive::multiset<entry, boost::intrusive::compare<by_time>>
+      waiting_;
+  std::map<ticket, entry*> taken_;
+  ticket last_ticket_ = 0;
+};
+
+} // namespace troupe

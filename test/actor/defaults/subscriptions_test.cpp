@@ -1,0 +1,213 @@
+// The subscriptions, watches and monitors of a partition follow it.
+#include "followers.hpp"
+
+#include <test/expose.hpp>
+
+TROUPE_FIELD(attachables, caf::monitorable_actor, attachables_head_)
+
+using namespace alarms;
+using beats::beat;
+using beats::follow;
+
+namespace {
+
+struct audience : beats::band {
+  explicit audience(bool is_durable,
+                    beats::kind publisher = beats::kind::durable)
+      : band(publisher),
+        followers(spawn_region<follower_actor>(is_durable ? durable : in_memory,
+                                               seen)) {
+    settle();
+  }
+
+  void order(const std::string& what, key_type key = "k") {
+    ask<follower>(key, follow(what)).get().value();
+    run_for(100ms);
+  }
+  const troupe::test::stream_check& stream(key_type key = "k") {
+    run_for(200ms);
+    return seen->streams[key];
+  }
+
+  const std::shared_ptr<diary> seen = std::make_shared<diary>();
+  const troupe::testing::region followers;
+};
+
+} // namespace
+
+TEST_CASE("own subscriptions: publications during a move and a restart arrive",
+          "[actor][defaults]") {
+  audience c{GENERATE(true, false)};
+  c.order("ann");
+  c.followers.move(0u, next_node(c.followers));
+  for (int n = 0; n < 50; ++n)
+    *c.send(beat());
+  c.settle();
+  if (c.followers.owner(0u) == c.region.owner(0u))
+    move_on(c, c.followers);
+  auto home = c.followers.owner(0u).value();
+  c.stop(home, troupe::node::stop_kind::restart);
+  *c.send(beat(50));
+  c.run_for(25s);
+  c.start(home);
+  c.settle();
+  CHECK(c.stream().violation == "");
+  CHECK(c.stream().publications == 100);
+  CHECK(c.stream().gaps == 0);
+  CHECK(c.changes() == beats::names{"+ann"});
+}
+
+TEST_CASE("own subscriptions: a crash is a gap, or ends them with the state",
+          "[actor][defaults]") {
+  bool is_durable = GENERATE(true, false);
+  audience c{is_durable};
+  c.order("ann");
+  move_on(c, c.followers);
+  *c.send(beat());
+  CHECK(c.stream().publications == 1);
+  crash_owner(c, c.followers);
+  c.run_for(20s);
+  *c.send(beat());
+  CHECK(c.stream().violation == "");
+  CHECK(c.stream().gaps == (is_durable ? 1 : 0));
+  CHECK(c.stream().publications == (is_durable ? 2 : 1));
+  CHECK(c.members().size() == (is_durable ? 1 : 0));
+}
+
+TEST_CASE("own subscriptions: one that on_start repeats gets another welcome",
+          "[actor][defaults]") {
+  audience c{GENERATE(true, false)};
+  c.order("ann");
+  c.seen->on_start = [](auto& self) {
+    self.template subscribe<beats::drum>(&self, "k", follow("ann"));
+  };
+  c.followers.move(0u, next_node(c.followers));
+  for (int n = 0; n < 50; ++n)
+    *c.send(beat());
+  c.settle();
+  CHECK(c.stream().welcomes == 2);
+  CHECK(c.stream().publications == 50);
+  CHECK(c.members() == beats::names{"ann"});
+}
+
+TEST_CASE("own subscriptions: one that has ended does not return",
+          "[actor][defaults]") {
+  audience c{true};
+  c.order("ann");
+  c.order("leave");
+  c.order("banned", "other");
+  CHECK(c.stream("other").has_ended);
+  move_on(c, c.followers);
+  crash_owner(c, c.followers);
+  *c.send(beat());
+  CHECK(c.stream().publications == 0);
+  CHECK(c.stream("other").violation == "");
+  CHECK(c.members().empty());
+}
+
+TEST_CASE("own subscriptions: they follow a split that happens during a stop",
+          "[actor][defaults]") {
+  audience c{true, beats::kind::entity};
+  for (auto key : {"a", "b", "c", "d", "e"})
+    c.order("gong", key);
+  c.followers.suspend(0);
+  c.region.grow_to(4);
+  c.run_until([&] { return !c.region.is_growing(); });
+  for (auto key : {"a", "b", "c", "d", "e"})
+    *c.send(beat(), key);
+  c.followers.resume(0);
+  c.settle();
+  c.run_for(2s);
+  for (auto& [key, stream] : c.seen->streams) {
+    CAPTURE(key);
+    CHECK(stream.violation == "");
+    CHECK(stream.publications == 1);
+  }
+}
+
+TEST_CASE("own subscriptions: a watch follows its partition",
+          "[actor][defaults]") {
+  audience c{GENERATE(true, false), beats::kind::entity};
+  c.order("watch");
+  move_on(c, c.followers);
+  *c.send(beat());
+  c.run_for(1s);
+  CHECK(c.seen->boards.back() == beats::last_tick);
+}
+
+TEST_CASE("own subscriptions: a publication without a handler is a dead letter",
+          "[actor][defaults]") {
+  audience c{false};
+  c.seen->handles_ticks = false;
+  move_on(c, c.followers);
+  auto epoch = c.followers.epoch(0);
+  c.order("ann");
+  *c.send(beat());
+  c.run_for(1s);
+  REQUIRE(c.dead_letters().size() == 1);
+  CHECK(c.dead_letters()[0].what.type == "beats.Tick");
+  CHECK(c.followers.epoch(0) == epoch);
+}
+
+TEST_CASE("subscriptions: a plain actor outlives what it has no handler for",
+          "[actor][defaults]") {
+  beats::band c{beats::kind::durable};
+  auto home = c.node(1);
+  auto ticks = std::make_shared<int>();
+  c.via(home).subscribe<beats::drum>(
+      c.system(home).spawn([ticks]() -> caf::behavior {
+        return {[ticks](key_type, const beats::Tick&) { ++*ticks; }};
+      }),
+      "k", follow("ann"));
+  c.run_for(1s);
+  crash_owner(c, c.region);
+  c.run_for(1s);
+  *c.send(beat());
+  c.run_for(1s);
+  CHECK(*ticks == 1);
+}
+
+TEST_CASE("monitors: one follows its partition, and fires once",
+          "[actor][defaults]") {
+  bool is_durable = GENERATE(true, false);
+  bool repeats = GENERATE(false, true);
+  audience c{is_durable};
+  auto friendly =
+      c.system(0).spawn(beats::listener, std::make_shared<beats::heard>());
+  beats::Befriend befriend;
+  *befriend.mutable_address() = c.address_of(0, friendly);
+  c.ask<follower>("k", befriend).get().value();
+  if (repeats)
+    c.seen->on_start = [&](auto& self) {
+      self.monitor(self.resolve(befriend.address()));
+    };
+  for (int n = 0; n < 4; ++n)
+    move_on(c, c.followers);
+  CHECK(c.seen->downs.empty());
+  c.seen->on_start = nullptr;
+  caf::anon_send(friendly, caf::close_atom::value);
+  c.run_for(1s);
+  move_on(c, c.followers);
+  REQUIRE(c.seen->downs.size() == 1);
+  CHECK(c.seen->downs[0].actor() == befriend.address().actor());
+}
+
+TEST_CASE("monitors: an ended actor leaves none at a local actor",
+          "[actor][defaults]") {
+  audience c{false};
+  auto home = c.followers.owner(0u).value();
+  auto lasting =
+      c.system(home).spawn(beats::listener, std::make_shared<beats::heard>());
+  auto& monitors = troupe::field<attachables>(
+      *caf::actor_cast<caf::monitorable_actor*>(lasting));
+  c.seen->on_start = [&](auto& self) {
+    if (&self.system() == &c.system(home))
+      self.monitor(lasting);
+  };
+  for (int n = 0; n < 3; ++n)
+    move_on(c, c.followers);
+  CHECK(monitors != nullptr);
+  move_on(c, c.followers);
+  CHECK(monitors == nullptr);
+  c.seen->on_start = nullptr;
+}
