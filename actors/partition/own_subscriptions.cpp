@@ -34,11 +34,12 @@ std::size_t backlog_bytes_of(const proto::TopicItem& item) {
   return item.key().size() + item.payload().size() + 256;
 }
 
+} // namespace
+
+// A base, so that it is built before the subscription that points into it.
 struct request_type_name {
   std::string stored_type;
 };
-
-} // namespace
 
 struct own_subscriptions::member : request_type_name, topics::subscription {
   member(region_plane& of, std::string to, std::string request_type,

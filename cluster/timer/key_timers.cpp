@@ -1,6 +1,7 @@
 #include <troupe/cluster/timer/key_timers.hpp>
 
 #include <algorithm>
+#include <new>
 #include <utility>
 #include <vector>
 
@@ -18,30 +19,54 @@ std::chrono::milliseconds pause_after_failures(std::uint32_t failures) {
   return std::chrono::seconds{1 << (failures - 1)};
 }
 
+std::size_t hash_of_timer(std::string_view key, std::string_view name) {
+  return hash_of(key) * 31 + hash_of(name);
+}
+
 } // namespace
 
+auto key_timers::entry::make(const key_timer& from) -> entry& {
+  auto size = from.key.size() + from.name.size() + from.data.size();
+  auto* one = new (::operator new(sizeof(entry) + size)) entry;
+  auto* text = reinterpret_cast<char*>(one + 1);
+  for (auto part : {from.key, from.name, from.data})
+    text += part.copy(text, part.size());
+  one->key_bytes = static_cast<std::uint32_t>(from.key.size());
+  one->name_bytes = static_cast<std::uint16_t>(from.name.size());
+  one->data_bytes = static_cast<std::uint32_t>(from.data.size());
+  return *one;
+}
+
+void key_timers::entry::destroy(entry* one) {
+  one->~entry();
+  ::operator delete(one);
+}
+
 key_timer key_timers::entry::view() const {
-  auto [key, name] = by_name::of(*this);
-  auto data = std::string_view{bytes}.substr(key.size() + name.size());
-  return {key, name, *type, data, due, period, failures};
+  std::string_view key{reinterpret_cast<const char*>(this + 1), key_bytes};
+  std::string_view name{key.end(), name_bytes};
+  return {key, name, *type, {name.end(), data_bytes}, due, period, failures};
 }
 
-auto key_timers::by_name::of(const entry& x) -> name {
-  std::string_view bytes{x.bytes};
-  return {bytes.substr(0, x.key_bytes),
-          bytes.substr(x.key_bytes, x.name_bytes)};
-}
-
-std::size_t key_timers::by_name::operator()(const name& x) const {
-  return hash_of(x.first) * 31 + hash_of(x.second);
+key_timers::~key_timers() {
+  waiting_.clear_and_dispose(entry::destroy);
+  for (auto& [which, one] : taken_)
+    entry::destroy(one);
 }
 
 // -- changes ------------------------------------------------------------------
 
+auto key_timers::named(std::size_t hash, std::string_view key,
+                       std::string_view name) const -> entry* {
+  return all_.find(hash, [&](const entry& one) {
+    return one.view().key == key && one.view().name == name;
+  });
+}
+
 std::optional<key_timer> key_timers::find(std::string_view key,
                                           std::string_view name) const {
-  auto found = all_.find(by_name::name{key, name});
-  return found == all_.end() ? std::nullopt : std::optional{found->view()};
+  auto* found = named(hash_of_timer(key, name), key, name);
+  return found ? std::optional{found->view()} : std::nullopt;
 }
 
 void key_timers::set(const key_timer& next, time now) {
@@ -51,40 +76,37 @@ void key_timers::set(const key_timer& next, time now) {
   load(next, now);
 }
 
+// `next` may point into the entry that it replaces.
 void key_timers::load(const key_timer& next, time now) {
-  if (next.type.empty())
-    return erase(next.key, next.name);
-  entry one;
-  one.bytes.reserve(next.key.size() + next.name.size() + next.data.size());
-  one.bytes.append(next.key).append(next.name).append(next.data);
-  one.key_bytes = static_cast<std::uint32_t>(next.key.size());
-  one.name_bytes = static_cast<std::uint16_t>(next.name.size());
-  auto type = types_.find(next.type);
-  one.type = &*(type != types_.end() ? type : types_.emplace(next.type).first);
-  one.period = next.period;
-  one.due = next.period.count() > 0 ? std::min(next.due, now + next.period)
-                                    : next.due;
-  one.failures =
-      static_cast<std::uint8_t>(std::min(next.failures, timer_failures_max));
-  one.fires =
-      one.failures > 0 ? now + pause_after_failures(one.failures) : one.due;
-  auto [key, name] = by_name::of(one);
-  erase(key, name);
-  // Only the key and the name are the set's.
-  schedule(const_cast<entry&>(*all_.insert(std::move(one)).first));
+  auto hash = hash_of_timer(next.key, next.name);
+  auto* before = named(hash, next.key, next.name);
+  if (!next.type.empty()) {
+    auto type = types_.find(next.type);
+    if (type == types_.end())
+      type = types_.emplace(next.type).first;
+    auto& one = entry::make(next);
+    one.type = &*type;
+    one.period = next.period;
+    one.due = next.period.count() > 0 ? std::min(next.due, now + next.period)
+                                      : next.due;
+    one.failures =
+        static_cast<std::uint8_t>(std::min(next.failures, timer_failures_max));
+    one.fires =
+        one.failures > 0 ? now + pause_after_failures(one.failures) : one.due;
+    schedule(one);
+    all_.insert(hash, one);
+  }
+  if (before)
+    erase(hash, *before);
 }
 
-void key_timers::erase(std::string_view key, std::string_view name) {
-  auto found = all_.find(by_name::name{key, name});
-  if (found == all_.end())
-    return;
-  if (found->taken != 0)
-    taken_.erase(found->taken); // [INV-TIMER-3]
+void key_timers::erase(std::size_t hash, entry& one) {
+  if (one.taken != 0)
+    taken_.erase(one.taken); // [INV-TIMER-3]
   else
-    waiting_.erase(waiting_.iterator_to(*found));
-  all_.erase(found);
-  if (all_.size() < all_.bucket_count() / 8 && all_.bucket_count() > 1024)
-    all_.rehash(0);
+    waiting_.erase(waiting_.iterator_to(one));
+  all_.erase(hash, one);
+  entry::destroy(&one);
 }
 
 // Saved timers arrive in order, and so do those with equal delays.
@@ -136,8 +158,8 @@ void key_timers::consume(ticket which, time now) {
   auto* one = taken_by(which);
   if (!one || std::exchange(one->is_consumed, true)) // [INV-TIMER-2]
     return;
-  if (auto [key, name] = by_name::of(*one); one->period.count() == 0)
-    return set({key, name}, now);
+  if (one->period.count() == 0)
+    return set({one->view().key, one->view().name}, now);
   auto late = std::max(now - one->due, std::chrono::milliseconds{0});
   one->due = std::min(one->due + (late / one->period + 1) * one->period,
                       now + one->period);

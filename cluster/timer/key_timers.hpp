@@ -8,9 +8,10 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 
 #include <boost/intrusive/set.hpp>
+
+#include <troupe/cluster/hash_index.hpp>
 
 namespace troupe {
 
@@ -40,6 +41,11 @@ public:
   using visitor = std::function<void(const key_timer&)>;
   /// Names one firing. It is void once its timer is replaced or has ended.
   using ticket = std::uint64_t;
+
+  key_timers() = default;
+  key_timers(const key_timers&) = delete;
+  key_timers& operator=(const key_timers&) = delete;
+  ~key_timers();
 
   /// Gets each change that `load` must repeat.
   visitor on_change = [](const key_timer&) {};
@@ -71,32 +77,23 @@ public:
   void limit_periods(time now);
 
 private:
+  /// The key, the name and the message follow in the same allocation.
   struct entry
       : boost::intrusive::set_base_hook<boost::intrusive::optimize_size<true>> {
-    std::string bytes; // the key, the name and the message
     const std::string* type = nullptr;
     time due{};
     time fires{}; // later than `due` after a failure
     std::chrono::milliseconds period{0};
     ticket taken = 0;
     std::uint32_t key_bytes = 0;
+    std::uint32_t data_bytes = 0;
     std::uint16_t name_bytes = 0;
     std::uint8_t failures = 0;
     bool is_consumed = false;
 
+    static entry& make(const key_timer& from);
+    static void destroy(entry* one);
     key_timer view() const;
-  };
-  struct by_name {
-    using is_transparent = void;
-    using name = std::pair<std::string_view, std::string_view>;
-
-    static name of(const name& x) { return x; }
-    static name of(const entry& x);
-    std::size_t operator()(const name& x) const;
-    std::size_t operator()(const entry& x) const { return (*this)(of(x)); }
-    bool operator()(const auto& x, const auto& y) const {
-      return of(x) == of(y);
-    }
   };
   struct by_time {
     bool operator()(const entry& x, const entry& y) const {
@@ -105,11 +102,13 @@ private:
   };
 
   entry* taken_by(ticket which) const;
-  void erase(std::string_view key, std::string_view name);
+  entry* named(std::size_t hash, std::string_view key,
+               std::string_view name) const;
+  void erase(std::size_t hash, entry& one);
   void schedule(entry& one);
 
   std::set<std::string, std::less<>> types_;
-  std::unordered_set<entry, by_name, by_name> all_;
+  hash_index<entry> all_;
   // Each timer is in one of these two. [INV-TIMER-1]
   boost::intrusive::multiset<entry, boost::intrusive::compare<by_time>>
       waiting_;

@@ -10,7 +10,7 @@ mutant(timer_is_not_saved actor_defaults actors/partition/registrations.cpp
 
 # INV-TIMER-2
 mutant(timer_end_is_not_logged actor_defaults cluster/timer/key_timers.cpp
-  "return set({key, name}, now);" "return load({key, name}, now);" ${crashes})
+  "return set({one->view()" "return load({one->view()" ${crashes})
 mutant(timer_counts_before_its_handler actor_defaults
   actors/partition/timer_driver.cpp
   "if (!self_.journal())" "if (true)" ${crashes})

@@ -1,7 +1,6 @@
 #include <troupe/cluster/entity/store/state_table.hpp>
 
 #include <new>
-#include <utility>
 
 #include <troupe/cluster/prefetch.hpp>
 
@@ -35,77 +34,60 @@ state_table::~state_table() {
   ordered_.clear_and_dispose(free_record);
 }
 
-std::size_t state_table::locate(std::string_view key, std::size_t hash) const {
-  auto index = wrap(hash);
-  while (slots_[index].value
-         && (slots_[index].hash != hash || slots_[index].value->first != key))
-    index = wrap(index + 1);
-  return index;
+auto state_table::find(std::string_view key, std::size_t hash) const
+    -> record* {
+  return hashed_.find(hash, [&](const record& x) { return x.first == key; });
 }
 
 auto state_table::find(std::string_view key) -> record* {
-  return slots_[locate(key, hash_key(key))].value;
+  return find(key, hash_key(key));
 }
 
 auto state_table::put(std::string_view key, std::string_view state) -> record& {
   constexpr std::size_t slack = 7; // for numbers that gain a byte
   auto hash = hash_key(key);
-  auto& found = slots_[locate(key, hash)];
-  auto* before = found.value;
+  auto* before = find(key, hash);
+  auto* stored = before;
   if (before)
     bytes_ -= key.size() + before->second.size();
   bytes_ += key.size() + state.size();
   if (!before) {
-    found = {hash, make_record(key, state.size() | slack)};
-    ordered_.insert(ordered_.end(), *found.value); // snapshots are sorted
+    stored = make_record(key, state.size() | slack);
+    hashed_.insert(hash, *stored);
+    ordered_.insert(ordered_.end(), *stored); // snapshots are sorted
   } else if (state.size() > before->capacity
              || before->capacity > 2 * state.size() + 16) {
-    found.value = make_record(key, state.size() | slack);
-    static_cast<marks&>(*found.value) = static_cast<marks&>(*before);
-    ordered_.replace_node(ordered_.iterator_to(*before), *found.value);
+    stored = make_record(key, state.size() | slack);
+    static_cast<marks&>(*stored) = static_cast<marks&>(*before);
+    hashed_.replace(hash, *before, *stored);
+    ordered_.replace_node(ordered_.iterator_to(*before), *stored);
     free_record(before);
   }
-  auto& stored = *found.value;
-  auto* text = text_of(&stored) + key.size();
-  stored.second = {text, state.copy(text, state.size())};
-  if (4 * ordered_.size() > 3 * slots_.size() - 4)
-    resize(2 * slots_.size());
-  return stored;
+  auto* text = text_of(stored) + key.size();
+  stored->second = {text, state.copy(text, state.size())};
+  return *stored;
 }
 
 bool state_table::erase(std::string_view key) {
-  auto hole = locate(key, hash_key(key));
-  auto* found = slots_[hole].value;
+  auto hash = hash_key(key);
+  auto* found = find(key, hash);
   if (!found)
     return false;
   bytes_ -= key.size() + found->second.size();
+  hashed_.erase(hash, *found);
   ordered_.erase_and_dispose(ordered_.iterator_to(*found), free_record);
-  // A later slot moves back unless its home lies after the hole.
-  for (auto i = wrap(hole + 1); slots_[i].value; i = wrap(i + 1))
-    if (wrap(i - slots_[i].hash) >= wrap(i - hole))
-      slots_[std::exchange(hole, i)] = slots_[i];
-  slots_[hole] = {};
-  if (8 * ordered_.size() + 16 < slots_.size())
-    resize(slots_.size() / 2);
   return true;
-}
-
-void state_table::resize(std::size_t slots) {
-  for (auto& one : std::exchange(slots_, std::vector<slot>(slots)))
-    if (one.value)
-      slots_[locate(one.value->first, one.hash)] = one;
 }
 
 std::size_t state_table::prefetch_slot(std::string_view key) const {
   auto hash = hash_key(key);
-  prefetch(&slots_[wrap(hash)]);
+  hashed_.prefetch_slot(hash);
   return hash;
 }
 
 void state_table::prefetch_record(std::size_t hash) const {
-  for (auto i = wrap(hash); slots_[i].value; i = wrap(i + 1))
-    if (slots_[i].hash == hash)
-      return prefetch(&slots_[i].value->first, 160);
+  if (auto* found = hashed_.find(hash, [](const record&) { return true; }))
+    prefetch(&found->first, 160);
 }
 
 } // namespace troupe::entities

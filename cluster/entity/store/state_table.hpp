@@ -4,9 +4,10 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
-#include <vector>
 
 #include <boost/intrusive/set.hpp>
+
+#include <troupe/cluster/hash_index.hpp>
 
 namespace troupe::entities {
 
@@ -57,19 +58,9 @@ public:
   std::size_t bytes() const { return bytes_; }
 
 private:
-  struct slot {
-    std::size_t hash = 0;
-    record* value = nullptr;
-  };
+  record* find(std::string_view key, std::size_t hash) const;
 
-  std::size_t wrap(std::size_t index) const {
-    return index & (slots_.size() - 1);
-  }
-  /// The key's slot, or the free slot that it would get.
-  std::size_t locate(std::string_view key, std::size_t hash) const;
-  void resize(std::size_t slots);
-
-  std::vector<slot> slots_{2}; // linear probing; the size is a power of two
+  hash_index<record> hashed_;
   ordered_view ordered_;
   std::size_t bytes_ = 0;
 };
