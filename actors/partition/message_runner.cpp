@@ -189,13 +189,14 @@ void message_runner::refuse(caf::error why) {
   run();
 }
 
-void message_runner::run_nested(partition_runtime& self,
+bool message_runner::run_nested(partition_runtime& self,
                                 caf::mailbox_element_ptr message,
                                 bool is_caused) {
   message_runner runner{self, *message, self.plane().now()};
   runner.is_caused_ = is_caused;
   if (runner.run_nested() == result::skipped)
     self.mailbox.keep_skipped(std::move(message));
+  return !runner.has_failed_;
 }
 
 void message_runner::run_nested(partition_runtime& self,
@@ -296,9 +297,11 @@ auto message_runner::run_direct() -> result {
     } else {
       outcome = mailbox.dispatch(message_);
     }
+    has_failed_ = scope_->request.has_failed && !scope_->request.is_rejected;
     self_.commit();
     self_.life.check_start();
   } catch (...) {
+    has_failed_ = true;
     // During a start, the loaded state may exist only in this actor.
     if (self_.roll_back()
         || (self_.policy_ends_actor() && !self_.life->is_in_start()))

@@ -27,8 +27,9 @@ public:
   /// Answers a routed message without running it.
   void refuse(caf::error why);
   /// Runs a message that has not come through the mailbox, inside the current
-  /// one. `is_caused` is as in `request_context`.
-  static void run_nested(partition_runtime& self,
+  /// one. `is_caused` is as in `request_context`. False: its handler has
+  /// failed.
+  static bool run_nested(partition_runtime& self,
                          caf::mailbox_element_ptr message, bool is_caused);
   /// The same with this function in place of the actor's behavior.
   static void run_nested(partition_runtime& self, caf::mailbox_element& message,
@@ -68,6 +69,7 @@ private:
   const std::function<void()>* handler_ = nullptr;
   bool is_nested_ = false;
   bool is_caused_ = false;
+  bool has_failed_ = false; // the handler of a direct message
   // A promise takes these two out of the message.
   caf::message_id id_;
   responder::caller_id caller_ = nullptr;

@@ -367,8 +367,7 @@ void own_subscriptions::make_ready(member& one) {
   self_.registered()->wake();
 }
 
-// An item that has the type of a declared message waits for the turn of its
-// key.
+// An item for which a typed actor has an `on` waits for the turn of its key.
 bool own_subscriptions::deliver_next() {
   if (ready_.empty())
     return false;
@@ -379,7 +378,7 @@ bool own_subscriptions::deliver_next() {
                       : nullptr;
   if (!handler
       || !turns->takes(
-          one->key, [this, one] { run(one); }, handler))
+          self_.turn_key(one->key), [this, one] { run(one); }, handler))
     run(one);
   return true;
 }
@@ -401,17 +400,33 @@ void own_subscriptions::run(const member_ptr& one) {
   if (item.kind() == proto::TopicItem::END) {
     records_.erase(one->name());
     remove_member(*one);
-  } else if (!one->backlog.empty()) {
-    make_ready(*one);
   }
   auto message =
       topics::message_for(self_.plane(), one->region, one->key, item);
-  if (!message.empty())
-    message_runner::run_nested(
-        self_,
-        caf::mailbox_element_ptr{
-            new topics::delivery_element{std::move(message)}},
-        false);
+  bool is_handled = message.empty()
+                    || message_runner::run_nested(
+                        self_,
+                        caf::mailbox_element_ptr{
+                            new topics::delivery_element{std::move(message)}},
+                        false);
+  if (one->is_removed)
+    return;
+  if (!is_handled && item.kind() != proto::TopicItem::GAP)
+    skip_after_failure(one);
+  else if (!one->backlog.empty())
+    make_ready(*one);
+}
+
+// The actor has missed that item. The pause slows a handler of the welcome that
+// fails each time. [INV-TOPIC-2]
+void own_subscriptions::skip_after_failure(const member_ptr& one) {
+  clear_backlog(*one);
+  one->has_skipped = one->is_ready = true;
+  self_.mailbox.post_after(std::chrono::seconds{1}, [this, one] {
+    one->is_ready = false;
+    if (!one->is_removed)
+      make_ready(*one);
+  });
 }
 
 } // namespace troupe

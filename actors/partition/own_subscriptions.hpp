@@ -57,6 +57,7 @@ private:
   void clear_backlog(member& one);
   void make_ready(member& one);
   void run(const member_ptr& one);
+  void skip_after_failure(const member_ptr& one);
   void tick();
   void count_stalled(bool is_ending);
 

@@ -9,6 +9,7 @@
 #include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/payload/packed_state.hpp>
+#include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/voucher.hpp>
@@ -25,17 +26,27 @@ partition_runtime& runtime_of(const caf::scheduled_actor* actor) {
   return partition_runtime::of(*static_cast<const partition*>(actor));
 }
 
+// A typed actor may have an `on` for it, as for the message of a timer.
+void deliver_unmatched(partition_runtime& self,
+                       const caf::type_erased_tuple& content) {
+  auto last = content.size() - 1; // a singleton's item has no key
+  auto key = last > 0 ? content.get_as<std::string>(0) : "";
+  auto type = type_name_of(self.plane().system(), content, last);
+  if (auto* handler = self.mailbox.traits_of(type); handler && handler->run)
+    handler->run(self.actor(), self.turn_key(key), *as_protobuf(content, last));
+  else
+    self.plane().refusals().drop_unaccepted(
+        {self.region().name, self.key().partition, key.substr(0, key_shown_max),
+         errc::unknown_type, type});
+}
+
 caf::result<caf::message> no_handler(caf::scheduled_actor* self,
                                      caf::message_view& x) {
   auto& content = x.content();
   auto& region = runtime_of(self).region();
   if (dynamic_cast<topics::delivery_element*>(&x)) {
-    bool has_key = content.size() > 1;
-    runtime_of(self).plane().refusals().drop_unaccepted(
-        {region.name, runtime_of(self).key().partition,
-         has_key ? content.get_as<std::string>(0).substr(0, key_shown_max) : "",
-         errc::unknown_type,
-         type_name_of(self->home_system(), content, has_key ? 1 : 0)});
+    self->set_default_handler(no_handler); // CAF would lose it in an exception
+    deliver_unmatched(runtime_of(self), content);
     return caf::delegated<caf::message>{};
   }
   auto error =
@@ -142,29 +153,28 @@ troupe::region partition::region(const std::string& name) const {
   return {name, found->router};
 }
 
-void partition::every(std::chrono::nanoseconds period,
-                      std::function<void()> f) {
+void partition::every(std::chrono::nanoseconds period, hook_function<> f) {
   if (period.count() <= 0)
     throw std::invalid_argument{"the period of a timer must be positive"};
   auto& self = runtime_of(this);
   self.own_registrations().periods.add(
-      period, std::move(f), self.hooks() && self.hooks()->is_in_start());
+      period, std::move(f.call), self.hooks() && self.hooks()->is_in_start());
 }
 
-void partition::on_start(std::function<void(troupe::epoch)> hook) {
-  runtime_of(this).own_hooks().start = std::move(hook);
+void partition::on_start(hook_function<troupe::epoch> hook) {
+  runtime_of(this).own_hooks().start = std::move(hook.call);
 }
 
-void partition::on_pause(std::function<void()> hook) {
-  runtime_of(this).own_hooks().pause = std::move(hook);
+void partition::on_pause(hook_function<> hook) {
+  runtime_of(this).own_hooks().pause = std::move(hook.call);
 }
 
 bool partition::is_pausing() const {
   return runtime_of(this).life->is_stopping();
 }
 
-void partition::before_stop(std::function<void()> hook) {
-  runtime_of(this).own_hooks().stop = std::move(hook);
+void partition::before_stop(hook_function<> hook) {
+  runtime_of(this).own_hooks().stop = std::move(hook.call);
 }
 
 void partition::on_save(std::function<std::string()> hook) {
@@ -184,12 +194,12 @@ void partition::save_as(const google::protobuf::Message& prototype,
   runtime_of(this).own_hooks().state_type = &prototype;
 }
 
-void partition::on_load(std::function<void(std::string_view)> hook) {
-  runtime_of(this).own_hooks().load = std::move(hook);
+void partition::on_load(hook_function<std::string_view> hook) {
+  runtime_of(this).own_hooks().load = std::move(hook.call);
 }
 
-void partition::on_keys(std::function<void(const key_changes&)> hook) {
-  runtime_of(this).own_hooks().set_keys(std::move(hook));
+void partition::on_keys(hook_function<const key_changes&> hook) {
+  runtime_of(this).own_hooks().set_keys(std::move(hook.call));
 }
 
 void partition::add_event_handler(
@@ -221,8 +231,8 @@ void partition::add_command_type(const google::protobuf::Descriptor* type,
   runtime_of(this).own_commands().name(type, std::move(id), period);
 }
 
-void partition::when_kept(std::function<void()> f) {
-  runtime_of(this).own_hooks().call_after_commit(std::move(f));
+void partition::when_kept(hook_function<> f) {
+  runtime_of(this).own_hooks().call_after_commit(std::move(f.call));
 }
 
 // Routers, outlets and proxies wait for the commit by themselves.

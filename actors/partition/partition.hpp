@@ -16,6 +16,7 @@
 #include <google/protobuf/message.h>
 
 #include <troupe/actors/partition/handler_traits.hpp>
+#include <troupe/actors/partition/hook_function.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
 #include <troupe/actors/plane/endpoint_actor.hpp>
 #include <troupe/actors/plane/key_list.hpp>
@@ -75,7 +76,7 @@ public:
 
   /// Calls `f` like a handler after each `period`. Call it in the actor's
   /// function or in `on_start`. The next owner's call continues the phase.
-  void every(std::chrono::nanoseconds period, std::function<void()> f);
+  void every(std::chrono::nanoseconds period, hook_function<> f);
 
   // -- hooks ------------------------------------------------------------------
   //
@@ -87,18 +88,18 @@ public:
   /// start fails, and the next start gets the same state. If a response handler
   /// throws, or a request fails without an error handler, the hook runs again
   /// after a second.
-  void on_start(std::function<void(troupe::epoch)> hook);
+  void on_start(hook_function<troupe::epoch> hook);
   /// Runs when a move or a graceful shutdown has drained the mailbox, before
   /// the actor waits for its open requests. Use it to answer or delegate the
   /// requests that would wait for further messages. An exception is reported,
   /// and the stop continues. After a rollback it can run again.
-  void on_pause(std::function<void()> hook);
+  void on_pause(hook_function<> hook);
   /// True from `on_pause` on, unless the move is rolled back.
   bool is_pausing() const;
   /// Runs after the drain and before `on_save`, unless the start is unfinished.
   /// Responses to its requests are awaited for the rest of `stop_deadline`;
   /// routed messages and timers wait meanwhile. For exceptions, see `on_save`.
-  void before_stop(std::function<void()> hook);
+  void before_stop(hook_function<> hook);
   /// Returns the state for the next owner. The partition stays if the state
   /// exceeds 1 GiB, or if its transfer (4 MiB per round trip) exceeds
   /// `stop_deadline` plus `move_step`. If the hook throws, it is retried each
@@ -108,14 +109,14 @@ public:
   void on_save(std::function<std::string()> hook);
   /// Gets the saved state, if there is one. If it throws, the start fails, and
   /// the next start gets the same state.
-  void on_load(std::function<void(std::string_view)> hook);
+  void on_load(hook_function<std::string_view> hook);
 
   /// Gets this partition's share of the keys in `region::set_keys`, for work
   /// that exists without messages. Once there is a list, it gets all keys at
   /// the start and after a rollback, and otherwise the changes. If it throws,
   /// it is retried after a second while messages continue; an exception after
   /// `persist` ends the actor.
-  void on_keys(std::function<void(const key_changes&)> hook);
+  void on_keys(hook_function<const key_changes&> hook);
 
   // -- events -----------------------------------------------------------------
   //
@@ -174,7 +175,7 @@ public:
   /// Calls `f` between two messages, once all events so far are committed. A
   /// durable partition does so before it moves, except for a callback that
   /// another callback registers when nothing else delays the move.
-  void when_kept(std::function<void()> f);
+  void when_kept(hook_function<> f);
 
   // -- as in CAF, but a message to a local actor waits for the commit ---------
 

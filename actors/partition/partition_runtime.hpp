@@ -83,6 +83,10 @@ public:
   /// Takes the registrations of a KeptState or a KeptEvents.
   void load_registrations(const proto::KeptState& part);
   void load_registrations(const proto::KeptEvents& part);
+  /// The key whose turn an item of this publisher takes.
+  std::string turn_key(const std::string& publisher) const {
+    return region().api && region().api->is_singleton ? "" : publisher;
+  }
   /// Null unless its handlers have waited or been slow lately.
   turn_driver* turns() const { return turns_.get(); }
   turn_driver& own_turns();

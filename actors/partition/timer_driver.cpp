@@ -119,24 +119,43 @@ void timer_driver::save(std::string& to) const {
 }
 
 void timer_driver::resume() {
+  busy_since_ = boot_time::max();
   schedule();
 }
 
 void timer_driver::end() {
+  for (auto& [which, one] : std::exchange(running_, {}))
+    report_unfinished(one);
   table_.reset();
-  running_.clear();
-  account(0);
+  account();
 }
 
-void timer_driver::account(std::size_t count) {
-  if (auto more = count - std::exchange(counted_, count)) // modulo 2^64
-    self_.region().meter.pending_timers += more;
+// Only a durable region repeats a handler that a stop has ended.
+void timer_driver::report_unfinished(const firing& one) {
+  if (!self_.journal() && one.waits)
+    self_.plane().refusals().drop_unaccepted(
+        {self_.region().name, self_.key().partition,
+         one.row.key().substr(0, key_shown_max), errc::moved, one.row.type()});
+}
+
+void timer_driver::account() {
+  constexpr std::chrono::seconds patience{10};
+  auto& meter = self_.region().meter;
+  auto count = [this](std::size_t which, auto& sum, std::size_t value) {
+    if (auto more = value - std::exchange(counted_[which], value))
+      sum += more; // modulo 2^64
+  };
+  count(0, meter.pending_timers, table_ ? table_->size() : 0);
+  count(1, meter.failing_timers, table_ ? table_->failing() : 0);
+  count(2, meter.partitions_behind_timers,
+        table_ && busy_since_ != boot_time::max()
+            && self_.plane().now() - busy_since_ > patience);
 }
 
 void timer_driver::schedule() {
   if (self_.life.state() != life_state::running)
     return;
-  account(table_->size());
+  account();
   auto due = table_->next_due();
   if (!due)
     return;
@@ -168,11 +187,15 @@ bool timer_driver::fire_next() {
   }
   bool has_space = !self_.journal() || self_.journal()->has_space();
   auto next =
-      table_->size() > 0 && has_space ? table_->take_due(now()) : std::nullopt;
-  if (next)
+      table_->next_due() && has_space ? table_->take_due(now()) : std::nullopt;
+  if (next && busy_since_ == boot_time::max())
+    busy_since_ = self_.plane().now();
+  if (next) {
     offer(*next);
-  else
+  } else {
+    busy_since_ = boot_time::max();
     schedule();
+  }
   return next.has_value();
 }
 
@@ -251,6 +274,9 @@ void timer_driver::handler_waits(ticket which) {
 // After an error, the handler's events commit. After an exception they do not.
 void timer_driver::handler_ended(ticket which, outcome how) {
   auto ended = running_.extract(which);
+  if (ended && how != outcome::success
+      && self_.life.state() != life_state::running)
+    report_unfinished(ended.mapped());
   if (!ended || self_.life->is_ending())
     return;
   bool has_events = self_.journal() && !self_.journal()->events.empty();

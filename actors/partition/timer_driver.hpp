@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -60,8 +61,9 @@ private:
   void offer(ticket which);
   void run(ticket which, const handler_traits& handler);
   void give_up(ticket which, const key_timer& timer, const std::string& why);
+  void report_unfinished(const firing& one);
   void schedule();
-  void account(std::size_t count);
+  void account();
 
   partition_runtime& self_;
   std::optional<key_timers> table_; // none: the actor has ended
@@ -71,7 +73,8 @@ private:
   std::optional<proto::KeptTimer> failed_; // in the current message
   boot_time wake_at_ = boot_time::max();
   key_timers::time latest_{};
-  std::size_t counted_ = 0;
+  boot_time busy_since_ = boot_time::max(); // timers have been due since then
+  std::array<std::size_t, 3> counted_{};    // in the region's meter
 };
 
 } // namespace troupe

@@ -60,6 +60,8 @@ struct region_meter {
 
   // Of this node's partition actors.
   number pending_timers{0};
+  number failing_timers{0};
+  number partitions_behind_timers{0};
   number pending_outputs{0};
 
   void count_errors(errc reason, std::uint64_t count = 1) {

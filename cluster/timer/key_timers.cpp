@@ -89,8 +89,7 @@ void key_timers::load(const key_timer& next, time now) {
     one.period = next.period;
     one.due = next.period.count() > 0 ? std::min(next.due, now + next.period)
                                       : next.due;
-    one.failures =
-        static_cast<std::uint8_t>(std::min(next.failures, timer_failures_max));
+    set_failures(one, next.failures);
     one.fires =
         one.failures > 0 ? now + pause_after_failures(one.failures) : one.due;
     schedule(one);
@@ -105,8 +104,16 @@ void key_timers::erase(std::size_t hash, entry& one) {
     taken_.erase(one.taken); // [INV-TIMER-3]
   else
     waiting_.erase(waiting_.iterator_to(one));
+  set_failures(one, 0);
   all_.erase(hash, one);
   entry::destroy(&one);
+}
+
+void key_timers::set_failures(entry& one, std::uint32_t count) {
+  constexpr std::uint32_t many = 3;
+  failing_ -= one.failures >= many;
+  one.failures = static_cast<std::uint8_t>(std::min(count, timer_failures_max));
+  failing_ += one.failures >= many;
 }
 
 // Saved timers arrive in order, and so do those with equal delays.
@@ -130,17 +137,52 @@ void key_timers::each(const visitor& visit) const {
 // -- firing -------------------------------------------------------------------
 
 auto key_timers::next_due() const -> std::optional<time> {
+  if (!busy_keys_.empty())
+    return time{};
   return waiting_.empty() ? std::nullopt
                           : std::optional{waiting_.begin()->fires};
 }
 
+// The timers of busy keys are set aside, a limited number in each call.
+auto key_timers::take_of_quiet_key(time now) -> std::optional<ticket> {
+  for (int left = 256; left > 0; --left) {
+    if (waiting_.empty() || waiting_.begin()->fires > now)
+      break;
+    auto& one = *waiting_.begin();
+    waiting_.erase(waiting_.begin());
+    taken_[one.taken = ++last_ticket_] = &one;
+    auto key = one.view().key;
+    auto hash = static_cast<std::uint32_t>(hash_of(key));
+    auto busy = busy_keys_.find(key);
+    if (busy == busy_keys_.end()) {
+      if (std::exchange(recent_keys_[hash % recent_keys_.size()], hash) != hash)
+        return one.taken;
+      busy = busy_keys_.try_emplace(std::string{key}).first;
+    }
+    busy->second.push_back(ticket{one.taken});
+  }
+  return std::nullopt;
+}
+
+// Quiet keys alternate with busy ones. [INV-TIMER-5]
 auto key_timers::take_due(time now) -> std::optional<ticket> {
-  if (waiting_.empty() || waiting_.begin()->fires > now)
+  if (!std::exchange(is_busy_keys_turn_, false))
+    if (auto next = take_of_quiet_key(now)) {
+      is_busy_keys_turn_ = !busy_keys_.empty();
+      return next;
+    }
+  if (busy_keys_.empty()) {
+    recent_keys_ = {};
     return std::nullopt;
-  auto& one = *waiting_.begin();
-  waiting_.erase(waiting_.begin());
-  taken_[one.taken = ++last_ticket_] = &one;
-  return one.taken;
+  }
+  auto busy = busy_keys_.upper_bound(last_busy_key_);
+  if (busy == busy_keys_.end())
+    busy = busy_keys_.begin();
+  last_busy_key_ = busy->first;
+  auto next = busy->second.pop_front();
+  if (busy->second.empty())
+    busy_keys_.erase(busy);
+  return next;
 }
 
 auto key_timers::taken_by(ticket which) const -> entry* {
@@ -164,7 +206,7 @@ void key_timers::consume(ticket which, time now) {
   one->due = std::min(one->due + (late / one->period + 1) * one->period,
                       now + one->period);
   one->fires = one->due;
-  one->failures = 0;
+  set_failures(*one, 0);
   on_change(one->view());
 }
 
@@ -172,7 +214,7 @@ void key_timers::fail(ticket which, time now) {
   auto* one = taken_by(which);
   if (!one || one->is_consumed)
     return;
-  one->failures += one->failures < timer_failures_max;
+  set_failures(*one, one->failures + 1u);
   one->fires = now + pause_after_failures(one->failures);
   on_change(one->view());
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -11,6 +12,7 @@
 
 #include <boost/intrusive/set.hpp>
 
+#include <troupe/cluster/handoff/fifo.hpp>
 #include <troupe/cluster/hash_index.hpp>
 
 namespace troupe {
@@ -33,7 +35,7 @@ struct key_timer {
 ///
 /// In:         changes, and the cluster time as `now`.
 /// Out:        tickets of due timers; each change, for the log.
-/// Invariants: [INV-TIMER-1..3] in README.md.
+/// Invariants: [INV-TIMER-1..3], [INV-TIMER-5] in README.md.
 /// Threads:    none of its own; used inside one actor.
 class key_timers {
 public:
@@ -51,6 +53,8 @@ public:
   visitor on_change = [](const key_timer&) {};
 
   std::size_t size() const { return all_.size(); }
+  /// Those that have failed three times in a row.
+  std::size_t failing() const { return failing_; }
   std::optional<key_timer> find(std::string_view key,
                                 std::string_view name) const;
   /// Sets or replaces the timer, or cancels it if it has no type.
@@ -63,6 +67,8 @@ public:
   // -- firing -----------------------------------------------------------------
 
   std::optional<time> next_due() const;
+  /// Keys take turns, and each key's timers keep their order. The ticket may be
+  /// void already.
   std::optional<ticket> take_due(time now);
   std::optional<key_timer> find(ticket which) const;
   /// The firing counts: the timer ends, or its next period begins. A second
@@ -106,6 +112,8 @@ private:
                std::string_view name) const;
   void erase(std::size_t hash, entry& one);
   void schedule(entry& one);
+  void set_failures(entry& one, std::uint32_t count);
+  std::optional<ticket> take_of_quiet_key(time now);
 
   std::set<std::string, std::less<>> types_;
   hash_index<entry> all_;
@@ -114,6 +122,13 @@ private:
       waiting_;
   std::map<ticket, entry*> taken_;
   ticket last_ticket_ = 0;
+  std::size_t failing_ = 0;
+
+  // A key is busy if it has had a turn since no timer was due.
+  std::array<std::uint32_t, 64> recent_keys_{}; // their hashes
+  std::map<std::string, fifo<ticket>, std::less<>> busy_keys_;
+  std::string last_busy_key_;
+  bool is_busy_keys_turn_ = false;
 };
 
 } // namespace troupe

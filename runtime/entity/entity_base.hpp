@@ -1,14 +1,13 @@
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/proto/job.pb.h>
+#include <troupe/runtime/call/timer_span.hpp>
 #include <troupe/runtime/entity/code_checks.hpp>
 #include <troupe/runtime/entity/maps.hpp>
 #include <troupe/runtime/entity/traits.hpp>
@@ -126,28 +125,21 @@ protected:
     add_timer(timer, at, {}, message);
   }
   template <class M>
-  void set_timer(std::string_view timer, std::chrono::milliseconds delay,
+  void set_timer(std::string_view timer, calls::timer_span delay,
                  const M& message) {
-    add_timer(timer, now() + bounded(delay), {}, message);
+    add_timer(timer, now() + delay.value, {}, message);
   }
   /// Fires after each period. Periods missed in an outage fire once together.
   template <class M>
-  void set_repeating_timer(std::string_view timer,
-                           std::chrono::milliseconds period, const M& message) {
-    if (period.count() <= 0)
-      throw std::invalid_argument{"the period of a timer must be positive"};
-    add_timer(timer, now() + bounded(period), bounded(period), message);
+  void set_repeating_timer(std::string_view timer, calls::timer_span period,
+                           const M& message) {
+    add_timer(timer, now() + period.value, period.as_period(), message);
   }
   void cancel_timer(std::string_view timer) { turn_->cancel_timer(timer); }
 
 private:
   friend struct entities::typed_api<Self>;
   friend class publishing_entity<Self, State>;
-
-  static std::chrono::milliseconds bounded(std::chrono::milliseconds span) {
-    return std::clamp<std::chrono::milliseconds>(span, {},
-                                                 std::chrono::years{1000});
-  }
 
   template <class M>
   void post(entities::target_kind kind, std::string_view target,

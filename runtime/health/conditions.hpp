@@ -181,6 +181,14 @@ TROUPE_CONDITION(
     "{count} handlers of region {region} on {node} have thrown lately, such as "
     "one{key} in partition {partition}",
     "read that node's log; if a new release is the cause, roll it back");
+TROUPE_CONDITION(timers_fail, warning,
+                 "{count} timers of region {region} on {node} fail repeatedly",
+                 "read that node's log; they are retried until a release can "
+                 "handle them");
+TROUPE_CONDITION(timers_fall_behind, warning,
+                 "{count} partitions of region {region} on {node} have not "
+                 "caught up with their timers for 10 s",
+                 "shorten their handlers, or spread their times");
 TROUPE_CONDITION(
     asks_time_out, warning,
     "{count} asks of handlers on {node} to region {region} have timed out "

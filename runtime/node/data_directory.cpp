@@ -45,9 +45,6 @@ failure open_directory(node_parts& node, bool keeps_state) {
   node.directory = std::make_unique<disk::directory_lock>(std::move(*lock));
   if (auto mark = disk::check_copy_mark(node.directory->fs(), node.data); !mark)
     return {errc::foreign_node, mark.error().what, ""};
-  if (!usual.path.empty() && node.options.name.empty())
-    if (auto marked = mark_unnamed(node.data, node.options); !marked)
-      return from_disk(marked.error());
   disk::identity_file file{*node.directory};
   auto found = file.load();
   if (!found)
@@ -68,6 +65,9 @@ failure open_directory(node_parts& node, bool keeps_state) {
     if (auto stored = file.store(node.identity); !stored)
       return from_disk(stored.error());
   }
+  if (!usual.path.empty())
+    if (auto recorded = record_address(node.data, node.options); !recorded)
+      return from_disk(recorded.error());
   return {};
 }
 

@@ -13,7 +13,8 @@ namespace troupe {
 namespace {
 
 const std::string data_root = "troupe-data";
-constexpr auto unnamed_mark = "/unnamed"; // has the node's `listen`
+// Has the node's `listen`, and the word "named" or "unnamed".
+constexpr auto listen_file = "/listen";
 
 std::string owner_of(const std::string& path) {
   return disk::identity_file::name_in(disk::posix_file_system(), path);
@@ -23,20 +24,34 @@ bool is_unlocked(const std::string& path) {
   return bool{disk::directory_lock::acquire(disk::posix_file_system(), path)};
 }
 
+struct candidates {
+  std::vector<std::string> unnamed;
+  std::vector<std::string> at_address; // with port 0, only unnamed ones
+};
+
+candidates find_candidates(const node_options& options) {
+  candidates out;
+  std::error_code ignored;
+  for (auto& entry : std::filesystem::directory_iterator{data_root, ignored}) {
+    std::string listen, named;
+    if (!(std::ifstream{entry.path().string() + listen_file} >> listen
+          >> named))
+      continue;
+    bool is_unnamed = named == "unnamed";
+    if (is_unnamed)
+      out.unnamed.push_back(entry.path());
+    if (listen == options.listen && (is_unnamed || !listen.ends_with(":0")))
+      out.at_address.push_back(entry.path());
+  }
+  std::ranges::sort(out.at_address);
+  return out;
+}
+
 // A node that joins no cluster must not found a second one beside its data. So
 // it takes a locked directory, which fails, and follows a change of its
 // address.
 std::string find_unnamed(const node_options& options) {
-  std::vector<std::string> all, same;
-  std::error_code ignored;
-  for (auto& entry : std::filesystem::directory_iterator{data_root, ignored})
-    if (std::string listen;
-        std::ifstream{entry.path().string() + unnamed_mark} >> listen) {
-      all.push_back(entry.path());
-      if (listen == options.listen)
-        same.push_back(entry.path());
-    }
-  std::ranges::sort(same);
+  auto [all, same] = find_candidates(options);
   if (auto found = std::ranges::find_if(same, is_unlocked); found != same.end())
     return *found;
   if (!options.join.empty())
@@ -44,6 +59,16 @@ std::string find_unnamed(const node_options& options) {
   if (!same.empty())
     return same.front();
   return all.size() == 1 && is_unlocked(all.front()) ? all.front() : "";
+}
+
+// Likewise after a change of its name: it takes the directory of its address,
+// which fails with the earlier name.
+std::string find_named(const node_options& options, std::string own) {
+  bool may_found = options.join.empty() || options.expect > 0;
+  if (!may_found || options.listen.ends_with(":0") || !owner_of(own).empty())
+    return own;
+  auto same = find_candidates(options).at_address;
+  return same.empty() ? own : same.front();
 }
 
 } // namespace
@@ -56,9 +81,11 @@ default_directory find_default_directory(const node_options& options,
   auto earlier = owner_of(data_root);
   if (auto& name = options.name; !name.empty()) {
     auto path = data_root + '/' + (name.starts_with('.') ? "%" : "") + name;
-    return name == earlier ? default_directory{data_root, {}}
-           : keeps_state || name == owner_of(path) ? default_directory{path, {}}
-                                                   : default_directory{};
+    if (name == earlier)
+      return {data_root, {}};
+    if (keeps_state || name == owner_of(path))
+      return {find_named(options, path), {}};
+    return {};
   }
   if (!keeps_state)
     return {};
@@ -70,10 +97,15 @@ default_directory find_default_directory(const node_options& options,
   return {data_root + '/' + name, name};
 }
 
-disk::result<void> mark_unnamed(const std::string& path,
-                                const node_options& options) {
-  return replace_file(disk::posix_file_system(), path + unnamed_mark,
-                      options.listen + '\n');
+disk::result<void> record_address(const std::string& path,
+                                  const node_options& options) {
+  auto line = options.listen + (options.name.empty() ? " unnamed" : " named");
+  std::string known;
+  std::getline(std::ifstream{path + listen_file}, known);
+  if (known == line) // so that a full disk does not prevent the start
+    return {};
+  return replace_file(disk::posix_file_system(), path + listen_file,
+                      line + '\n');
 }
 
 } // namespace troupe

@@ -18,8 +18,8 @@ struct default_directory {
 default_directory find_default_directory(const node_options& options,
                                          bool keeps_state);
 
-/// Lets an unnamed node find this directory again.
-disk::result<void> mark_unnamed(const std::string& path,
-                                const node_options& options);
+/// Lets the node find this directory again without its name.
+disk::result<void> record_address(const std::string& path,
+                                  const node_options& options);
 
 } // namespace troupe

@@ -211,7 +211,7 @@ boot_time graceful_shutdown::deadline(boot_time least) const {
 }
 
 void graceful_shutdown::abandon(const std::string& what) {
-  logger().error("{}: shutdown leaves behind {}, which has not returned",
+  logger().error("{}: shutdown leaves behind {}, which has not ended",
                  node_.name(), what);
   has_abandoned_any = true;
   std::lock_guard guard{node_.mutex};

@@ -69,7 +69,8 @@ template <class Actor, class Notice>
 void call_with_notice(Actor& self, const std::string& key,
                       const Notice& notice) {
   static_assert(std::is_void_v<decltype(call_handler(self, key, notice))>,
-                "the handlers of joined<> and left<> must return void");
+                "the handlers of joined<>, left<>, gap and unsubscribed must "
+                "return void");
   call_handler(self, key, notice);
 }
 
@@ -108,7 +109,7 @@ handler_traits traits_of_handler() {
   return out;
 }
 
-/// Finds the handlers that only timers reach.
+/// Finds the handlers that only timers and publications reach.
 template <class Actor>
 struct timer_finder {
   using entry = handler_traits (*)();
@@ -168,6 +169,10 @@ public:
     caf::message_handler declared{handler_for<Signatures>()...};
     if constexpr (!std::is_same_v<subscriptions, messages<>>)
       declared = declared.or_else(publisher_handlers(subscriptions{}));
+    if constexpr (has_handler<Actor, gap>)
+      declared = declared.or_else(notice_handlers<gap>());
+    if constexpr (has_handler<Actor, unsubscribed>)
+      declared = declared.or_else(notice_handlers<unsubscribed>());
     return declared.or_else(Actor::make_behavior());
   }
 
@@ -195,6 +200,17 @@ private:
                   const typename traits::request& message) {
       return run_handler<typename traits::reply, Actor>(*this, key, message);
     };
+  }
+
+  // For the actor's own subscriptions. Those to a singleton have no key.
+  template <class Notice>
+  caf::message_handler notice_handlers() {
+    return {[this](const std::string& key, const Notice& notice) {
+              call_with_notice<Actor>(*this, key, notice);
+            },
+            [this](const Notice& notice) {
+              call_with_notice<Actor>(*this, {}, notice);
+            }};
   }
 
   template <class... Welcomes, class... Requests>

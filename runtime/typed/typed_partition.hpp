@@ -1,8 +1,6 @@
 #pragma once
 
-#include <algorithm>
 #include <chrono>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -12,6 +10,7 @@
 #include <troupe/runtime/call/ask_access.hpp>
 #include <troupe/runtime/call/presence.hpp>
 #include <troupe/runtime/call/task.hpp>
+#include <troupe/runtime/call/timer_span.hpp>
 #include <troupe/runtime/typed/subscriber_access.hpp>
 #include <troupe/runtime/typed/typed_publisher.hpp>
 #include <troupe/runtime/typed/typed_timers.hpp>
@@ -138,29 +137,30 @@ public:
   /// The cluster time.
   detail::timer_time now() const { return detail::cluster_now(*this); }
   /// Runs `on(key, message)` once, at or after that time, in the key's turn.
-  /// Replaces the key's timer of the same name. The type need not be in `api`;
-  /// then its handler returns `void`, `reply<void>` or `task<void>`.
-  template <class Self, class M>
+  /// Replaces the key's timer of the same name. The key must be this
+  /// partition's, or empty. The type need not be in `api`; then its handler
+  /// returns `void`, `reply<void>` or `task<void>`.
+  template <class Self, class Duration, class M>
   void set_timer(this Self& self, std::string_view key, std::string_view name,
-                 detail::timer_time at, const M& message) {
-    add_timer(self, key, name, at, {}, message);
+                 std::chrono::sys_time<Duration> at, const M& message) {
+    calls::timer_span since_epoch{at.time_since_epoch()};
+    add_timer(self, key, name, detail::timer_time{since_epoch.value}, {},
+              message);
   }
   template <class Self, class M>
   void set_timer(this Self& self, std::string_view key, std::string_view name,
-                 std::chrono::milliseconds delay, const M& message) {
-    add_timer(self, key, name, detail::cluster_now(self) + bounded(delay), {},
+                 calls::timer_span delay, const M& message) {
+    add_timer(self, key, name, detail::cluster_now(self) + delay.value, {},
               message);
   }
   /// Fires after each period. Periods missed in an outage fire once together.
   /// Set again in `on_start` with the same period, it keeps its phase.
   template <class Self, class M>
   void set_repeating_timer(this Self& self, std::string_view key,
-                           std::string_view name,
-                           std::chrono::milliseconds period, const M& message) {
-    if (period.count() <= 0)
-      throw std::invalid_argument{"the period of a timer must be positive"};
-    add_timer(self, key, name, detail::cluster_now(self) + bounded(period),
-              bounded(period), message);
+                           std::string_view name, calls::timer_span period,
+                           const M& message) {
+    add_timer(self, key, name, detail::cluster_now(self) + period.value,
+              period.as_period(), message);
   }
   void cancel_timer(std::string_view key, std::string_view name) {
     detail::set_timer(*this, key, name, {}, {}, nullptr);
@@ -175,7 +175,7 @@ public:
   template <class Self, class M>
   requires calls::singleton<R>
   void set_repeating_timer(this Self& self, std::string_view name,
-                           std::chrono::milliseconds period, const M& message) {
+                           calls::timer_span period, const M& message) {
     self.set_repeating_timer({}, name, period, message);
   }
   void cancel_timer(std::string_view name) requires calls::singleton<R> {
@@ -238,11 +238,6 @@ public:
 private:
   friend calls::ask_access<typed_partition>;
   friend detail::subscriber_access<typed_partition>;
-
-  static std::chrono::milliseconds bounded(std::chrono::milliseconds span) {
-    return std::clamp<std::chrono::milliseconds>(span, {},
-                                                 std::chrono::years{1000});
-  }
 
   template <class Self, class M>
   static void add_timer(Self& self, std::string_view key, std::string_view name,

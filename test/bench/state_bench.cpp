@@ -138,7 +138,8 @@ void compare_events(int rounds) {
           hooks.push_back(second);
           ratios.push_back(first / second);
         }
-        std::printf("events/s: class %s, hooks %s, ratio %.2f\n",
+        std::printf("Events/s of `durable_partition`, and of the hooks: "
+                    "%s and %s (%.2f)\n",
                     grouped(median(classes)).c_str(),
                     grouped(median(hooks)).c_str(), median(ratios));
       });
@@ -154,7 +155,8 @@ void measure_memory() {
     node.ask<timers>("", Read{}).get().value();
     auto before = used();
     timers::fill(node, 1000);
-    std::printf("%.0f bytes per timer, with a key of 14 and a name of 4\n",
+    std::printf("Memory per timer, with a key of 14 bytes and a name of 4: "
+                "%.0f bytes\n",
                 (used() - before) / 1e6);
   });
 }
@@ -201,8 +203,9 @@ void compare_moves(int rounds) {
           with_timers.push_back(pause_of_move<timers>(node));
           with_keys.push_back(pause_of_move<keys>(node));
         }
-        std::printf("%s: timers %.0f ms, keys %.0f ms, ratio %.2f\n",
-                    IsDurable ? "durable" : "in memory", median(with_timers),
+        std::printf("Pause of a %s move with timers, and with keys: "
+                    "%.0f and %.0f ms (%.2f)\n",
+                    IsDurable ? "durable" : "non-durable", median(with_timers),
                     median(with_keys), median(with_timers) / median(with_keys));
       });
 }

@@ -70,6 +70,8 @@ struct vault_actor : troupe::durable_partition<vault, Total> {
     persist(key, Seek{});
 #elif MISTAKE == 21 // Seek; message needs a public on(
     set_timer(key, "later", std::chrono::seconds{1}, Seek{});
+#elif MISTAKE == 22 // task; a hook cannot be a coroutine
+    every(std::chrono::seconds{1}, []() -> troupe::task<void> { co_return; });
 #endif
     return persist(key, m);
   }

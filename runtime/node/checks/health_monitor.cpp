@@ -181,6 +181,11 @@ void health_monitor::check_regions(health::problems& found) {
     for (auto& one : troubles)
       if (one.at.region == region.id)
         health::add_key_trouble(one, region_name, name(), found);
+    if (std::uint64_t count = here ? here->meter->failing_timers.load() : 0)
+      add<health::timers_fail>(found, count, region_name, name());
+    if (std::uint64_t count =
+            here ? here->meter->partitions_behind_timers.load() : 0)
+      add<health::timers_fall_behind>(found, count, region_name, name());
     if (here && here->awaits && view_.plane().level() < map_level_turns)
       add<health::turns_await_upgrade>(found, name(), region_name);
   }

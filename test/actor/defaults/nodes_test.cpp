@@ -57,6 +57,22 @@ TEST_CASE("directory: a node with a state finds it again",
   CHECK(std::filesystem::exists("troupe-data/n2/identity"));
 }
 
+TEST_CASE("directory: a change of the name founds no second cluster",
+          "[actor][defaults]") {
+  const working_directory here;
+  auto options = called(GENERATE("", "n1"));
+  options.listen = "127.0.0.1:" + troupe::test::free_port("127.0.0.1");
+  CHECK(run_once(options) == 1);
+  options.name = "n2";
+  {
+    node renamed{options};
+    renamed.spawn_region<plain_counter>(in_memory);
+    CHECK_THAT(renamed.start().detail, has_text("belongs to node"));
+  }
+  options.name = "";
+  CHECK(run_once(options) == 2);
+}
+
 TEST_CASE("directory: troupe-data of an earlier release still opens",
           "[actor][defaults]") {
   const working_directory here;
@@ -149,6 +165,26 @@ TEST_CASE("node: it does not start a new region with a state and no durability",
   CHECK_THAT(why.hint, has_text(".durability = troupe::durability::none"));
   CHECK_FALSE(start(in_memory));
   CHECK_FALSE(start({.partitions = 1}));
+}
+
+TEST_CASE("node: health names timers that fail repeatedly",
+          "[actor][defaults]") {
+  node one{troupe::test::with_http("n1")};
+  one.spawn_region<bell_actor>(durable);
+  REQUIRE_FALSE(one.start());
+  bells_fail = true;
+  auto failing = arm("a", 0ms);
+  failing.mutable_ring()->set_failure(Ring::THROW);
+  one.ask<bell>("k", failing).get().value();
+  auto is_named = [&] {
+    return troupe::test::ask_http(one, "GET", "/v1/health")
+        .body.contains("timers_fail");
+  };
+  CHECK(troupe::test::eventually(is_named));
+  Disarm disarm;
+  disarm.set_name("a");
+  one.ask<bell>("k", disarm).get().value();
+  CHECK(troupe::test::eventually([&] { return !is_named(); }));
 }
 
 TEST_CASE("node: no port is open to other machines by default",

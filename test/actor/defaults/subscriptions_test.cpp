@@ -33,7 +33,50 @@ struct audience : beats::band {
   const troupe::testing::region followers;
 };
 
+/// Takes its items with `on`, and fails at those that it is told to.
+struct clumsy_follower : troupe::typed_partition<follower> {
+  clumsy_follower(caf::actor_config& cfg, troupe::partition_context context,
+                  beats::names* to)
+      : typed_partition(cfg, std::move(context)), got(to) {}
+
+  void on(key_type key, const beats::Follow& m) {
+    subscribe<beats::drum>(this, key, m);
+  }
+  void on(key_type, const beats::Befriend&) { failures = 2; }
+  void on(key_type, const beats::Welcome&) { take("welcome"); }
+  void on(key_type, const beats::Tick&) { take("tick"); }
+  void on(key_type, const troupe::gap&) { got->push_back("gap"); }
+
+  void take(const std::string& what) {
+    if (failures > 0 && failures-- > 0)
+      throw std::runtime_error{"not now"};
+    got->push_back(what);
+  }
+
+  beats::names* got;
+  int failures = 0;
+};
+
 } // namespace
+
+TEST_CASE("own subscriptions: an item whose handler fails is a gap",
+          "[actor][defaults]") {
+  beats::names got;
+  beats::band c{beats::kind::durable};
+  c.spawn_region<clumsy_follower>({.partitions = 1}, &got);
+  c.settle();
+  c.ask<follower>("k", follow("ann")).get().value();
+  c.run_for(1s);
+  *c.send(beat());
+  c.run_for(1s);
+  c.ask<follower>("k", beats::Befriend{}).get().value();
+  *c.send(beat(3));
+  c.run_for(5s);
+  *c.send(beat());
+  c.run_for(1s);
+  CHECK(got
+        == beats::names{"welcome", "tick", "gap", "gap", "welcome", "tick"});
+}
 
 TEST_CASE("own subscriptions: publications during a move and a restart arrive",
           "[actor][defaults]") {

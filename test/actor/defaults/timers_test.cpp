@@ -47,7 +47,53 @@ struct report_actor : troupe::typed_partition<report, Sums> {
   }
 };
 
+struct odd_bell : troupe::typed_partition<bell> {
+  using typed_partition::typed_partition;
+
+  void on(key_type key, const Arm& m) {
+    set_timer(m.name(), "a", std::chrono::hours::max(), Ring{});
+    set_timer(key, "b", std::chrono::sys_days::max(), Ring{});
+    set_timer(key, "c", std::chrono::system_clock::time_point{now()} + 1s,
+              Ring{});
+  }
+  void on(key_type, const Disarm&) {}
+  Sum on(key_type, const Read&) const { return {}; }
+  void on(key_type, const Ring&) { ++rings_begun; }
+};
+
 } // namespace
+
+TEST_CASE("timers: any span fits, but no key of another partition",
+          "[actor][defaults]") {
+  cluster c{1};
+  auto region = c.spawn_region<odd_bell>(
+      {.partitions = 64, .durability = troupe::durability::none});
+  c.settle();
+  rings_begun = 0;
+  auto foreign = c.ask<bell>("ann", arm("bob", {})).get();
+  CHECK_THAT(foreign.why(), has_text("belongs to another partition"));
+  c.ask<bell>("ann", arm("ann", {})).get().value();
+  c.ask<bell>("bob", arm("", {})).get().value();
+  c.run_for(5s);
+  CHECK(rings_begun == 2);
+}
+
+TEST_CASE("timers: a handler that a restart ends is repeated, or a dead letter",
+          "[actor][defaults]") {
+  bool is_durable = GENERATE(true, false);
+  belfry c{is_durable};
+  auto slow = arm("a", 1s);
+  slow.set_waits(true);
+  slow.mutable_ring()->set_sleep_ms(25'000);
+  c.send(slow);
+  c.run_for(2s);
+  c.restart(c.bells.owner(0u).value());
+  c.run_for(40s);
+  CHECK(c.rung() == (is_durable ? 1 : 0));
+  CHECK(std::ranges::count(c.dead_letters(), "alarms.SlowRing",
+                           [](auto& one) { return one.what.type; })
+        == (is_durable ? 0 : 1));
+}
 
 TEST_CASE("timers: one fires once, at its time, also after a move",
           "[actor][defaults]") {

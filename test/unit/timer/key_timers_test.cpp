@@ -105,3 +105,23 @@ TEST_CASE("key timers: the changes rebuild the table", "[unit][timer]") {
   }
   CHECK(tickets.size() > 50);
 }
+
+TEST_CASE("key timers: a key with many delays no other [INV-TIMER-5]",
+          "[unit][timer]") {
+  key_timers table;
+  for (int n = 0; n < 5000; ++n)
+    for (auto key : {"hot", "busy"})
+      table.set({key, std::to_string(n), "T", {}, start}, start);
+  table.set({"quiet", "0", "T", {}, start + 1ms}, start);
+  std::map<std::string, int> fired;
+  while (auto ticket = table.take_due(start + 1s)) {
+    auto timer = table.find(*ticket).value();
+    if (timer.key == "quiet")
+      CHECK(fired["hot"] + fired["busy"] < 50);
+    REQUIRE(timer.name == std::to_string(fired[std::string{timer.key}]++));
+    table.consume(*ticket, start + 1s);
+  }
+  CHECK(fired
+        == std::map<std::string, int>{
+            {"busy", 5000}, {"hot", 5000}, {"quiet", 1}});
+}
