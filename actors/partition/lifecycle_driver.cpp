@@ -302,10 +302,17 @@ void lifecycle_driver::check_actor() {
        .loads = hooks && hooks->load,
        .has_events = self_.journal() ? !self_.events().handlers().empty()
                                      : hooks && hooks->has_volatile_events()});
-  if (why.empty())
-    return;
-  is_first(once::refusal);
-  throw std::logic_error{why};
+  if (!why.empty()) {
+    is_first(once::refusal);
+    throw std::logic_error{why};
+  }
+  // Only in a region of release 0.3, whose upgrade a refusal would end.
+  if (auto& state = self_.region().state;
+      hooks && hooks->save && state.lacks_directory && !state.is_disposable)
+    self_.report_failure("on_save",
+                         "this node deletes its data directory, so it cannot "
+                         "keep the state in a shutdown: add `.durability = "
+                         "troupe::durability::none` to the region's options");
 }
 
 // Until the awaited responses are there, the loaded state is still the newest.

@@ -303,9 +303,13 @@ auto message_runner::run_direct() -> result {
   } catch (...) {
     has_failed_ = true;
     // During a start, the loaded state may exist only in this actor.
-    if (self_.roll_back()
-        || (self_.policy_ends_actor() && !self_.life->is_in_start()))
+    if (self_.roll_back())
       throw;
+    if (self_.policy_ends_actor() && !self_.life->is_in_start()) {
+      if (self_.journal() && self_.journal()->events.has_notes())
+        self_.commit(); // or a failed timer would end each next actor at once
+      throw;
+    }
     respond_to_exception(is_later_step);
     self_.life.response_failed();
   }

@@ -20,8 +20,9 @@ public:
       : self_(self), records_(records) {}
 
   void add(const caf::strong_actor_ptr& whom, caf::message_priority priority);
-  /// For `demonitor` and for a `down_msg`. The result keeps a proxy alive, so
-  /// that a handler can still ask for its address.
+  void remove(caf::actor_addr whom);
+  /// For a `down_msg`. The result keeps a proxy alive, so that a handler can
+  /// still ask for its address.
   caf::strong_actor_ptr forget(const caf::actor_addr& whom);
   /// Monitors the stored addresses that `on_start` has left out.
   void resume();
@@ -34,9 +35,12 @@ private:
     std::string name;            // empty: it does not move
   };
 
+  std::string name_of(const caf::strong_actor_ptr& whom) const;
+
   partition_runtime& self_;
   moving_records& records_;
   std::map<const caf::actor_control_block*, entry> all_;
+  std::map<std::string, const caf::actor_control_block*> moving_; // by name
 };
 
 } // namespace troupe

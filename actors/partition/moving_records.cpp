@@ -43,9 +43,11 @@ void moving_records::log(const std::string& name, const std::string* value) {
 }
 
 void moving_records::catch_up() {
-  if (std::exchange(has_unlogged_, false))
-    for (auto& [name, value] : all_)
-      log(name, &value);
+  if (!has_unlogged_ || !is_stored())
+    return;
+  has_unlogged_ = false;
+  for (auto& [name, value] : all_)
+    log(name, &value);
 }
 
 void moving_records::load(const proto::KeptRecord& row) {

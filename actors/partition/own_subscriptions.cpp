@@ -1,6 +1,7 @@
 #include <troupe/actors/partition/own_subscriptions.hpp>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -85,6 +86,7 @@ void own_subscriptions::submit(const subscription_request& request) {
        name = record_name(is_watch ? record_kind::watch
                                    : record_kind::subscription,
                           request.region, request.key)] {
+        bool is_known = records_.find(name) != nullptr;
         if (what == wish::subscribe || what == wish::watch)
           records_.put(name, value);
         else
@@ -94,7 +96,7 @@ void own_subscriptions::submit(const subscription_request& request) {
         else if (!is_watch && is_active_)
           follow(name, false);
         else if (what == wish::subscribe)
-          renewed_.insert(name);
+          renewed_.try_emplace(name, is_known);
       });
 }
 
@@ -201,8 +203,10 @@ void own_subscriptions::resume() {
   for (auto& [name, one] : members_)
     if (!records_.find(name))
       names.insert(name);
-  for (auto& name : names)
-    follow(name, !renewed_.contains(name));
+  for (auto& name : names) {
+    bool is_new = renewed_.contains(name) && !renewed_.at(name);
+    follow(name, !is_new && !members_.contains(name));
+  }
   renewed_.clear();
 }
 

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -67,7 +66,8 @@ private:
   std::uint64_t generation_ = 0;           // of the hub
   std::map<std::string, member_ptr> members_; // by the names of their records
   fifo<member_ptr> ready_;
-  std::set<std::string> renewed_; // before the hub was there
+  // Subscribed before the hub was there. True: an earlier owner had it too.
+  std::map<std::string, bool> renewed_;
   std::map<region_plane*, std::size_t> stalled_;
   boot_time next_tick_ = boot_time::max();
   bool is_active_ = false;

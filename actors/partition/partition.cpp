@@ -246,6 +246,25 @@ caf::strong_actor_ptr partition::relay_to(caf::abstract_actor* receiver) {
       caf::strong_actor_ptr{receiver->ctrl()});
 }
 
+// It follows the messages before it. Unlike them, it also leaves if the commit
+// fails, so that no child outlives the actor.
+void partition::send_exit_to(const caf::strong_actor_ptr& receiver,
+                             caf::error reason) {
+  auto& self = runtime_of(this);
+  if (!receiver || !relay_to(receiver->get())
+      || self.release_time() != partition_endpoint::release::later)
+    return super::send_exit(receiver, std::move(reason));
+  std::shared_ptr<void> on_release{
+      nullptr,
+      [receiver, message = caf::exit_msg{address(), std::move(reason)}](void*) {
+        receiver->enqueue(caf::make_mailbox_element(
+                              nullptr, caf::make_message_id(), {}, message),
+                          nullptr);
+      }};
+  self.buffer(
+      [on_release = std::move(on_release)]() mutable { on_release.reset(); });
+}
+
 bool partition::is_reminder(const caf::abstract_actor* receiver) const {
   auto* scope = request_scope::current();
   return receiver == this && scope && scope->request.is_caused;
@@ -263,9 +282,10 @@ void partition::add_monitor(const caf::strong_actor_ptr& whom,
 }
 
 void partition::demonitor(const caf::actor_addr& whom) {
-  super::demonitor(whom);
   if (auto* registered = runtime_of(this).registered())
-    registered->monitors.forget(whom);
+    registered->monitors.remove(whom);
+  else
+    super::demonitor(whom);
 }
 
 // Otherwise a promise in a member would keep the ended actor, its state and the

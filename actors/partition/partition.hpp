@@ -200,6 +200,10 @@ public:
   auto delegate(const Dest& to, Ts&&... xs) {
     return super::delegate<P>(after_commit(to), std::forward<Ts>(xs)...);
   }
+  template <class Dest>
+  void send_exit(const Dest& to, caf::error reason) {
+    send_exit_to(caf::actor_cast<caf::strong_actor_ptr>(to), std::move(reason));
+  }
   /// A message to this actor itself ends with the actor. If a request has
   /// caused it, it then becomes a dead letter. A typed partition has
   /// `set_timer`.
@@ -312,6 +316,7 @@ private:
     return to;
   }
   caf::strong_actor_ptr relay_to(caf::abstract_actor* receiver);
+  void send_exit_to(const caf::strong_actor_ptr& receiver, caf::error reason);
   bool is_reminder(const caf::abstract_actor* receiver) const;
   void remind(caf::actor_clock::time_point at,
               caf::mailbox_element_ptr message);

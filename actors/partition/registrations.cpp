@@ -30,6 +30,7 @@ void registrations::resume() {
   monitors.resume();
   subscriptions.resume();
   outputs.resume();
+  wake(); // for what has become due during a stop that is rolled back
 }
 
 void registrations::hand_over() {
@@ -86,6 +87,7 @@ void registrations::after_message() {
   if (self_.life->is_ending() || self_.mailbox.has_quit()
       || self_.is_rolled_back())
     return;
+  records.catch_up();
   if (auto* journal = self_.journal(); journal && journal->events.has_notes()) {
     handling_scope scope{&self_};
     self_.commit();

@@ -10,10 +10,6 @@ std::string why_state_is_unsafe(const region_context& region) {
            "add `.durability = troupe::durability::none` to its options if a "
            "crash may lose them; a durable region needs another name, or "
            "troupectl delete-region first";
-  if (region.state.lacks_directory)
-    return "its actor has a state or timers, but this node deletes its data "
-           "directory: start it with --data, or add `.durability = "
-           "troupe::durability::none` to the region's options";
   return {};
 }
 
@@ -21,15 +17,15 @@ std::string why_actor_is_refused(const region_context& region,
                                  actor_hooks has) {
   constexpr auto or_dispose = "; or add `.disposable = true` to the region's "
                               "options if every move may lose the state";
-  bool has_state = region.state.has_state || has.has_events;
-  if (region.state.is_disposable || !(has_state || has.saves))
+  bool has_state = region.state.has_state || has.has_events || has.saves;
+  if (region.state.is_disposable || !has_state)
     return {};
   if (region.durable && !has.has_events)
     return std::string{"the region is durable, but its actor has no events, so "
                        "no change of its state is stored: derive from "
                        "troupe::durable_partition, or use on_event and persist"}
            + or_dispose;
-  if (!region.durable && has_state && !(has.saves && has.loads))
+  if (!region.durable && !(has.saves && has.loads))
     return std::string{"the state of its actor cannot be saved: use a protobuf "
                        "message, or register on_save and on_load"}
            + or_dispose;

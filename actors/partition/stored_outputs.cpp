@@ -5,8 +5,10 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/payload/payload.hpp>
+#include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -31,7 +33,8 @@ bool is_undeliverable(errc code) {
 bool stored_outputs::add(std::string_view outlet,
                          const caf::type_erased_tuple& content) {
   proto::KeptOutput row;
-  if (bytes_ > 2 * output_bytes_max
+  auto* message = as_protobuf(content, 1);
+  if (bytes_ > 2 * output_bytes_max || (message && is_too_deep(*message))
       || encode_payload(self_.plane().system(), content, 1,
                         *row.mutable_payload()))
     return false;

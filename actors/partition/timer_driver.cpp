@@ -193,7 +193,8 @@ bool timer_driver::fire_next() {
   if (next) {
     offer(*next);
   } else {
-    busy_since_ = boot_time::max();
+    if (crowded_.empty())
+      busy_since_ = boot_time::max();
     schedule();
   }
   return next.has_value();

@@ -128,16 +128,29 @@ void data_plane::region_deleted(region_id id) {
   drop_held(*plane, errc::unknown_region); // the next region is another one
 }
 
-void data_plane::add_outlet(const std::string& name, const caf::actor& outlet) {
+std::string data_plane::add_outlet(const std::string& kind, const void* client,
+                                   const caf::actor& outlet) {
   std::lock_guard guard{mutex_};
-  outlets_[name] = outlet.address();
+  for (int number = 1;; ++number) {
+    auto name = number == 1 ? kind : kind + " #" + std::to_string(number);
+    auto& equal = outlets_[name];
+    std::erase_if(equal.all,
+                  [](auto& one) { return !caf::actor_cast<caf::actor>(one); });
+    if (equal.all.empty() || equal.client == client) {
+      equal.client = client;
+      equal.all.push_back(outlet.address());
+      return name;
+    }
+  }
 }
 
 caf::actor data_plane::find_outlet(const std::string& name) {
   std::lock_guard guard{mutex_};
-  auto found = outlets_.find(name);
-  return found == outlets_.end() ? nullptr
-                                 : caf::actor_cast<caf::actor>(found->second);
+  if (auto found = outlets_.find(name); found != outlets_.end())
+    for (auto& one : found->second.all)
+      if (auto alive = caf::actor_cast<caf::actor>(one))
+        return alive;
+  return nullptr;
 }
 
 void data_plane::set_deleted_names(const std::vector<std::string>& names) {

@@ -159,7 +159,10 @@ public:
   void each_slot(F f);
 
   /// Lets the next owner of a partition find the outlet of its stored output.
-  void add_outlet(const std::string& name, const caf::actor& outlet);
+  /// Returns the outlet's name: its kind, with a number if another client has
+  /// made one of that kind before.
+  std::string add_outlet(const std::string& kind, const void* client,
+                         const caf::actor& outlet);
   caf::actor find_outlet(const std::string& name);
 
   // -- frames -----------------------------------------------------------------
@@ -314,7 +317,11 @@ private:
   std::vector<std::string> deleted_names_;
   std::mutex mutex_; // guards the rest
   bool ended_ = false;
-  std::map<std::string, caf::actor_addr> outlets_;
+  struct equal_outlets {
+    const void* client = nullptr;
+    std::vector<caf::actor_addr> all;
+  };
+  std::map<std::string, equal_outlets> outlets_;
   std::vector<caf::strong_actor_ptr> stalled_; // in order of arrival
   std::unordered_set<caf::actor_id> stalled_ids_;
 };

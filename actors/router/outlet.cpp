@@ -50,10 +50,10 @@ void outlet::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* ctx) {
       by && !(by->handles_feed_message() && joins_feeds()))
     if (const auto* why = by->deadlock_of(*what))
       return asker{*what}.refuse(make_error(errc::wrong_state, why));
-  if (auto* by = handling_now(); by && !stable_name().empty()
+  if (auto* by = handling_now(); by && !stable_name.empty()
                                  && !by->handles_feed_message()
                                  && what->mid.is_async() && what->stages.empty()
-                                 && by->keep_output(stable_name(), content))
+                                 && by->keep_output(stable_name, content))
     return;
   auto* owed = voucher::in(*what);
   auto sender = owed ? voucher::issuer(*owed) : what->sender;

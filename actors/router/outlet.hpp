@@ -52,7 +52,7 @@ public:
 
   /// The same on each node; see `data_plane::add_outlet`. Empty: a durable
   /// partition does not store its messages to this outlet.
-  virtual std::string_view stable_name() const { return {}; }
+  std::string stable_name;
 
   /// Sends a request whose cause is already committed, with a stable id.
   void send_committed(caf::mailbox_element& request, std::string id,

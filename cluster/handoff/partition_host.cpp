@@ -228,14 +228,17 @@ void partition_host::continues(partition_key key, epoch from, epoch at) {
     });
 }
 
+// Until a start is committed, the map seeks the state from which it began.
 void partition_host::save_at_once(partition_key key) {
   retired_ = true;
   if (knows(key))
     update(key, [&](record& r) {
+      bool is_starting = r.now.stage == stage::starting;
       bool runs = (r.actor == life::running || r.actor == life::stopping)
-                  && !r.killed && !r.unsaved;
-      if (runs || is_of(r.saved, r.now.epoch))
-        saving_at_once_.insert(key);
+                  && !r.killed && !r.unsaved && !is_starting;
+      auto at = is_starting ? r.now.source_epoch : r.now.epoch;
+      if (runs || (at && state_of(r, at)))
+        saving_at_once_[key] = at;
       if (!runs)
         return;
       set_life(key, r, life::stopping);
@@ -243,10 +246,21 @@ void partition_host::save_at_once(partition_key key) {
     });
 }
 
+bool partition_host::has_saved_at_once() const {
+  return std::ranges::all_of(saving_at_once_, [&](auto& one) {
+    auto found = records_.find(one.first);
+    auto has = [&](auto& kept) {
+      return is_of(kept, one.second) && kept->is_on_disk();
+    };
+    return found != records_.end()
+           && (has(found->second.saved) || has(found->second.received));
+  });
+}
+
 bool partition_host::is_saving_at_once() const {
-  return std::ranges::any_of(saving_at_once_, [&](partition_key key) {
-    auto found = records_.find(key);
-    return found != records_.end() && found->second.actor != life::none
+  return std::ranges::any_of(saving_at_once_, [&](auto& one) {
+    auto found = records_.find(one.first);
+    return found != records_.end() && found->second.actor == life::stopping
            && !found->second.unsaved;
   });
 }
@@ -619,8 +633,9 @@ void partition_host::drive_state(partition_key key, record& r) {
     else if (to == self_ && now.stage == stage::pausing && kept->ask_to_keep())
       effects_.push_back(keep_on_disk{key, kept->epoch(), kept->state()});
   }
-  if (r.saved && saving_at_once_.contains(key) && r.saved->ask_to_keep())
-    effects_.push_back(keep_on_disk{key, r.saved->epoch(), r.saved->state()});
+  if (auto last = saving_at_once_.find(key); last != saving_at_once_.end())
+    if (auto* kept = state_of(r, last->second); kept && kept->ask_to_keep())
+      effects_.push_back(keep_on_disk{key, kept->epoch(), kept->state()});
   for (auto* kept : {&r.saved, &r.received})
     if (*kept && now.stage == stage::running && now.epoch > (*kept)->epoch())
       drop(key, *kept);

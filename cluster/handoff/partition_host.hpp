@@ -161,6 +161,8 @@ public:
   bool saves_at_once() const { return !saving_at_once_.empty(); }
   /// Some of those have not saved yet.
   bool is_saving_at_once() const;
+  /// All their states are on the disk.
+  bool has_saved_at_once() const;
   /// No actor starts here any more, whatever the map says.
   void retire() { retired_ = true; }
 
@@ -330,8 +332,8 @@ private:
   };
   std::map<partition_key, awaited> awaited_; // states of starts here
   std::map<partition_key, preparation> preparing_;
-  std::set<partition_key> unkept_; // of those without an owner
-  std::set<partition_key> saving_at_once_;
+  std::set<partition_key> unkept_;                // of those without an owner
+  std::map<partition_key, epoch> saving_at_once_; // of which state
   std::vector<host_effect> effects_;
   std::size_t alive_ = 0;
   bool retired_ = false;

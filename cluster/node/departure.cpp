@@ -57,7 +57,8 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   if (!outcome_) {
     auto step = advance(now, core);
     if (!step || step->now != departing::stage::ended
-        || !core.config().keeps_disk || !has_unsaved_memory(core))
+        || core.map().level() < map_level_defaults || !core.config().keeps_disk
+        || !has_unsaved_memory(core))
       return step;
     core.save_at_once();
     if (!core.host().saves_at_once())
@@ -69,7 +70,7 @@ std::optional<departing> departure::tick(boot_time now, node_core& core) {
   bool is_saving = core.host().is_saving_at_once() || core.states_open() > 0;
   if (is_saving && now < until_)
     return std::nullopt;
-  outcome_->has_saved_alone = !is_saving && core.states_refused() == 0;
+  outcome_->has_saved_alone = core.host().has_saved_at_once();
   return std::exchange(outcome_, std::nullopt);
 }
 

@@ -19,8 +19,13 @@ std::chrono::milliseconds pause_after_failures(std::uint32_t failures) {
   return std::chrono::seconds{1 << (failures - 1)};
 }
 
+// The low bits of `hash_of` have chosen the partition, so its keys share them.
+std::uint32_t hash_of_key(std::string_view key) {
+  return static_cast<std::uint32_t>(hash_of(key) >> 32);
+}
+
 std::size_t hash_of_timer(std::string_view key, std::string_view name) {
-  return hash_of(key) * 31 + hash_of(name);
+  return hash_of_key(key) + hash_of(name);
 }
 
 } // namespace
@@ -152,7 +157,7 @@ auto key_timers::take_of_quiet_key(time now) -> std::optional<ticket> {
     waiting_.erase(waiting_.begin());
     taken_[one.taken = ++last_ticket_] = &one;
     auto key = one.view().key;
-    auto hash = static_cast<std::uint32_t>(hash_of(key));
+    auto hash = hash_of_key(key);
     auto busy = busy_keys_.find(key);
     if (busy == busy_keys_.end()) {
       if (std::exchange(recent_keys_[hash % recent_keys_.size()], hash) != hash)

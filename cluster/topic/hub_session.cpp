@@ -159,6 +159,7 @@ void hub_session::save(proto::SavedHub::Session& to,
     member.set_id(one->id_);
     member.set_is_live(one->is_live_);
     member.set_has_joined(one->has_joined_);
+    member.set_repeats(one->repeats_);
     add(*one, member);
   }
 }
@@ -178,6 +179,7 @@ void hub_session::load(proto::SavedHub::Session& from,
     one->id_ = member.id();
     one->is_live_ = member.is_live();
     one->has_joined_ = member.has_joined();
+    one->repeats_ = member.repeats();
   }
   repeat_requests();
 }

@@ -164,6 +164,10 @@ failure client::feed(node& by, const region& to, feed_options options) {
   by.spawn_region<feed_reader>(
       reader, {.partitions = 1, .durability = durability::replicated},
       std::move(setup));
+  if (!by.hosts(reader))
+    return {errc::invalid_setting,
+            "the node has refused the feed's region '" + reader + "'",
+            "call feed before the node starts, or give it a data directory"};
   return {};
 }
 
@@ -183,9 +187,13 @@ basic_result<caf::actor, failure> client::outlet(node& by,
   if (auto why = letter_writer::problem_of(options))
     return why;
   auto to = open_publisher(outlet_tally::of(by, options.subject));
+  auto kind =
+      "nats:" + options.subject + (options.json ? " as JSON" : "")
+      + (options.partitions > 0 ? " of " + std::to_string(options.partitions)
+                                : "");
   auto made = caf::actor_cast<caf::actor>(make_plain_actor<jet_outlet>(
       by.system(), std::move(to), std::move(options)));
-  outlet_tally::announce(by, made);
+  outlet_tally::announce(by, kind, connection_.get(), made);
   return made;
 }
 

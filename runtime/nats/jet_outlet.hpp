@@ -10,11 +10,7 @@ class jet_outlet final : public outlet {
 public:
   jet_outlet(caf::actor_config& cfg, std::shared_ptr<publisher> by,
              outlet_options options)
-      : outlet(cfg),
-        name_(name_for(options)),
-        writer_(std::move(by), std::move(options)) {}
-
-  std::string_view stable_name() const override { return name_; }
+      : outlet(cfg), writer_(std::move(by), std::move(options)) {}
 
 private:
   void leave(parcel what) override;
@@ -22,11 +18,6 @@ private:
   void refuse(asker who, const failure& why) override;
   failure write(const parcel& what, letter& to);
 
-  static std::string name_for(const outlet_options& options) {
-    return "nats:" + options.subject + (options.json ? " as JSON" : "");
-  }
-
-  const std::string name_;
   letter_writer writer_;
 };
 

@@ -13,10 +13,11 @@
 
 namespace troupe {
 
-failure open_directory(node_parts& node, bool keeps_state) {
+failure open_directory(node_parts& node, bool keeps_state,
+                       std::optional<partition_id> only) {
   disk::when_out_of_descriptors(warn_of_no_descriptors);
   auto usual = node.options.data.empty()
-                   ? find_default_directory(node.options, keeps_state)
+                   ? find_default_directory(node.options, keeps_state, only)
                    : default_directory{};
   node.data = usual.path.empty() ? node.options.data : usual.path;
   if (!usual.path.empty())

@@ -5,7 +5,8 @@
 namespace troupe {
 
 /// Chooses and locks the node's directory, and reads or creates its identity.
-failure open_directory(node_parts& node, bool keeps_state);
+failure open_directory(node_parts& node, bool keeps_state,
+                       std::optional<partition_id> only);
 
 /// Reads the log of the map. A founder's begins with the cluster's first map.
 failure recover_map_log(node_parts& node,

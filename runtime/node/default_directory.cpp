@@ -65,17 +65,20 @@ std::string find_unnamed(const node_options& options) {
 // which fails with the earlier name.
 std::string find_named(const node_options& options, std::string own) {
   bool may_found = options.join.empty() || options.expect > 0;
-  if (!may_found || options.listen.ends_with(":0") || !owner_of(own).empty())
+  if (!may_found || !owner_of(own).empty())
     return own;
+  if (!owner_of(data_root).empty())
+    return data_root;
   auto same = find_candidates(options).at_address;
-  return same.empty() ? own : same.front();
+  return same.empty() || options.listen.ends_with(":0") ? own : same.front();
 }
 
 } // namespace
 
 // Up to release 0.3, `troupe-data` itself was the directory of one node.
 default_directory find_default_directory(const node_options& options,
-                                         bool keeps_state) {
+                                         bool keeps_state,
+                                         std::optional<partition_id> only) {
   if (options.temporary_data)
     return {};
   auto earlier = owner_of(data_root);
@@ -89,6 +92,8 @@ default_directory find_default_directory(const node_options& options,
   }
   if (!keeps_state)
     return {};
+  if (only && earlier.empty())
+    return {data_root + "/partition-" + std::to_string(*only), {}};
   if (auto path = find_unnamed(options); !path.empty())
     return {path, {}};
   if (!earlier.empty() && (options.join.empty() || is_unlocked(data_root)))

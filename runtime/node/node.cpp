@@ -145,10 +145,10 @@ void node::add_strategy(const std::string& name, placement_function place) {
     impl_->node_.strategies[name] = *strategy;
 }
 
-void outlet_tally::announce(node& by, const caf::actor& outlet) {
-  by.impl_->node_.actors->plane().add_outlet(
-      std::string{caf::actor_cast<troupe::outlet*>(outlet)->stable_name()},
-      outlet);
+void outlet_tally::announce(node& by, const std::string& kind,
+                            const void* client, const caf::actor& outlet) {
+  caf::actor_cast<troupe::outlet*>(outlet)->stable_name =
+      by.impl_->node_.actors->plane().add_outlet(kind, client, outlet);
 }
 
 std::shared_ptr<outlet_tally> outlet_tally::of(node& by,

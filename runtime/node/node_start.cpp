@@ -90,8 +90,11 @@ failure node::impl::open_data() {
   std::unique_lock guard{regions_mutex_};
   bool keeps_state = std::ranges::any_of(
       regions_, [](auto& kv) { return kv.second.needs_directory; });
+  std::optional<partition_id> only;
+  for (auto& [name, region] : regions_)
+    only = only ? only : region.only;
   guard.unlock();
-  return open_directory(node_, keeps_state);
+  return open_directory(node_, keeps_state, only);
 }
 
 failure node::impl::open_telemetry() {

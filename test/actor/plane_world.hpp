@@ -272,7 +272,8 @@ public:
              partition_state state = {}, bool keep_running = false) {
     auto region = caf::make_counted<const region_context>(
         on(node).plane.get(), "r", keep_running, settings.stop_deadline,
-        on_exception);
+        on_exception, nullptr, false, false, nullptr,
+        state_policy{.is_disposable = true}); // so that it may lack a hook
     caf::actor_config c;
     c.init_fun = caf::actor_config::init_fun_type{
         [f](caf::local_actor* self) -> caf::behavior {

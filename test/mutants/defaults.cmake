@@ -22,4 +22,4 @@ mutant(hub_forgets_its_backlog actor_defaults ${own}
 mutant(hub_counts_twice actor_defaults ${own}
   "records_.erase(hub_name);" ";" ${crashes})
 mutant(hub_crash_is_no_gap actor_defaults ${own}
-  "follow(name, !renewed_.contains(name));" "follow(name, false);" ${crashes})
+  "follow(name, !is_new && !members_.contains(name));" "follow(name, false);" ${crashes})

@@ -44,7 +44,7 @@ def main() -> None:
     program = shlex.quote(str(parser.parse_args().program.resolve()))
     for variable in [name for name in os.environ if name.startswith("TROUPE_")]:
         del os.environ[variable]
-    # On a busy machine, a slow node must not lose its in-memory state.
+    # On a busy machine, a failover would change the printed events.
     os.environ.update(TROUPE_LEASE="4000", TROUPE_SLOW_GRACE="60000")
     page = transcript.read("README.md").replace("127.0.0.1:7101", free_address())
     commands = transcript.parse_console(page)

@@ -27,7 +27,8 @@ public:
   static std::shared_ptr<outlet_tally> of(node& by, const std::string& subject);
 
   /// Lets the node's durable partitions send their stored messages through it.
-  static void announce(node& by, const caf::actor& outlet);
+  static void announce(node& by, const std::string& kind, const void* client,
+                       const caf::actor& outlet);
 
   outlet_tally() = default;
   outlet_tally(metrics::registry& metrics, const std::string& subject);

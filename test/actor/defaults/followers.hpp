@@ -20,6 +20,7 @@ struct diary {
   std::function<void(troupe::typed_partition<follower, Sums>&)> on_start;
   bool handles_ticks = true;
   bool fails_to_save = false;
+  bool fails_to_stop = false;
 };
 
 struct follower_actor : troupe::typed_partition<follower, Sums> {
@@ -31,6 +32,10 @@ struct follower_actor : troupe::typed_partition<follower, Sums> {
     on_event([](key_type, const Reset&) {});
     on_save([this] {
       return seen->fails_to_save ? throw std::runtime_error{"not now"} : "";
+    });
+    before_stop([this] {
+      if (seen->fails_to_stop)
+        throw std::runtime_error{"not now"};
     });
     on_start([this](troupe::epoch) {
       if (seen->on_start)

@@ -43,6 +43,12 @@ std::int64_t run_once(const node_options& options) {
   return total;
 }
 
+std::string refusal_of_start(const node_options& options) {
+  node one{options};
+  one.spawn_region<plain_counter>(in_memory);
+  return one.start().detail;
+}
+
 } // namespace
 
 TEST_CASE("directory: a node with a state finds it again",
@@ -64,11 +70,7 @@ TEST_CASE("directory: a change of the name founds no second cluster",
   options.listen = "127.0.0.1:" + troupe::test::free_port("127.0.0.1");
   CHECK(run_once(options) == 1);
   options.name = "n2";
-  {
-    node renamed{options};
-    renamed.spawn_region<plain_counter>(in_memory);
-    CHECK_THAT(renamed.start().detail, has_text("belongs to node"));
-  }
+  CHECK_THAT(refusal_of_start(options), has_text("belongs to node"));
   options.name = "";
   CHECK(run_once(options) == 2);
 }
@@ -79,7 +81,7 @@ TEST_CASE("directory: troupe-data of an earlier release still opens",
   auto earlier = called("n1");
   earlier.data = "troupe-data";
   CHECK(run_once(earlier) == 1);
-  CHECK(run_once(called("n2")) == 1);
+  CHECK_THAT(refusal_of_start(called("n2")), has_text("belongs to node 'n1'"));
   CHECK(run_once(called("n1")) == 2);
   CHECK(run_once({}) == 3);
 }
@@ -102,6 +104,19 @@ TEST_CASE("directory: unnamed nodes share no directory, and found no second "
   CHECK(
       std::ranges::distance(std::filesystem::directory_iterator{"troupe-data"})
       == 2);
+}
+
+TEST_CASE("directory: each process of one partition has its own",
+          "[actor][defaults]") {
+  const working_directory here;
+  std::array<node, 2> all;
+  for (troupe::partition_id p : {0, 1}) {
+    all.at(p).spawn_region<plain_counter>({.partitions = 2,
+                                           .durability = in_memory.durability,
+                                           .only = troupe::ordinal{p}});
+    CHECK(all.at(p).start().detail == "");
+  }
+  CHECK(std::filesystem::exists("troupe-data/partition-1/identity"));
 }
 
 TEST_CASE("directory: proxies, stateless hosts and tests leave nothing behind",

@@ -30,7 +30,6 @@ class post_office final : public troupe::outlet {
 public:
   post_office(caf::actor_config& cfg, std::shared_ptr<mail> to)
       : outlet(cfg), to_(std::move(to)) {}
-  std::string_view stable_name() const override { return "post"; }
 
 private:
   void leave(parcel what) override { to_->waiting.push_back(std::move(what)); }
@@ -42,9 +41,8 @@ struct posting_counter : durable_counter {
                   const std::shared_ptr<mail>& to)
       : durable_counter(cfg, std::move(context)), to(to) {
     on_start([this](troupe::epoch) {
-      out = caf::actor_cast<caf::actor>(
-          troupe::make_plain_actor<post_office>(system(), this->to));
-      troupe::partition_runtime::of(*this).plane().add_outlet("post", out);
+      out = open(this->to);
+      other = open(std::make_shared<mail>()); // of another client
     });
   }
   using durable_counter::on;
@@ -54,8 +52,18 @@ struct posting_counter : durable_counter {
     return sum(total);
   }
 
+  caf::actor open(const std::shared_ptr<mail>& of) {
+    auto made = caf::actor_cast<caf::actor>(
+        troupe::make_plain_actor<post_office>(system(), of));
+    caf::actor_cast<post_office*>(made)->stable_name =
+        troupe::partition_runtime::of(*this).plane().add_outlet("post",
+                                                                of.get(), made);
+    return made;
+  }
+
   std::shared_ptr<mail> to;
   caf::actor out;
+  caf::actor other;
 };
 
 struct telling_counter : durable_counter {
@@ -64,8 +72,10 @@ struct telling_counter : durable_counter {
       : durable_counter(cfg, std::move(context)) {
     on_start([this, told](troupe::epoch) {
       child = spawn([told]() -> caf::behavior {
-        return {[told](int how) {
+        return {[told](int how) -> caf::result<Sum> {
           told->push_back(how);
+          if (how == 4)
+            return caf::delegated<Sum>{};
           return sum(how);
         }};
       });
@@ -76,8 +86,11 @@ struct telling_counter : durable_counter {
     persist(key, m);
     anon_send(child, 1);
     request(child, 10s, 2).then([](const Sum&) {});
-    delayed_send(child, 1ms, 4);
     delegate(child, 3);
+    if (m.by() == 1)
+      delayed_send(child, 1ms, 4);
+    else
+      send_exit(child, caf::exit_reason::user_shutdown);
     return caf::delegated<Sum>{};
   }
 
@@ -101,6 +114,8 @@ TEST_CASE("outputs: a message to a local actor waits for the commit",
   c.run_for(1s);
   CHECK(*told == std::vector{1, 2, 3, 4});
   CHECK(answer == 3);
+  CHECK(c.ask<counter>("k", add(2)).get()->value() == 3); // before the exit
+  CHECK_FALSE(c.ask<counter>("k", add(1)).get());
 }
 
 TEST_CASE("outputs: a message to an outlet is stored until it is delivered",

@@ -133,6 +133,33 @@ TEST_CASE("own subscriptions: one that on_start repeats gets another welcome",
   CHECK(c.members() == beats::names{"ann"});
 }
 
+TEST_CASE("own subscriptions: a crash is a gap even if on_start repeats them",
+          "[actor][defaults]") {
+  audience c{true};
+  c.seen->on_start = [](auto& self) {
+    self.template subscribe<beats::drum>(&self, "k", follow("ann"));
+  };
+  move_on(c, c.followers);
+  CHECK(c.stream().welcomes == 1);
+  CHECK(c.stream().gaps == 0);
+  crash_owner(c, c.followers);
+  CHECK(c.stream().violation == "");
+  CHECK(c.stream().gaps >= 1);
+}
+
+TEST_CASE("own subscriptions: an item that arrives in a failed stop is handled",
+          "[actor][defaults]") {
+  audience c{GENERATE(true, false)};
+  c.order("ann");
+  c.seen->fails_to_stop = true;
+  auto owner = c.followers.owner(0u);
+  c.followers.move(0u, next_node(c.followers));
+  c.run_for(1s);
+  *c.send(beat());
+  c.run_until([&] { return c.seen->streams["k"].publications == 1; }, 1min);
+  CHECK(c.followers.owner(0u) == owner);
+}
+
 TEST_CASE("own subscriptions: one that has ended does not return",
           "[actor][defaults]") {
   audience c{true};
@@ -253,4 +280,23 @@ TEST_CASE("monitors: an ended actor leaves none at a local actor",
   move_on(c, c.followers);
   CHECK(monitors == nullptr);
   c.seen->on_start = nullptr;
+}
+
+TEST_CASE("monitors: one that has moved to its actor's node can be ended",
+          "[actor][defaults]") {
+  audience c{false};
+  auto home = next_node(c.followers);
+  auto friendly =
+      c.system(home).spawn(beats::listener, std::make_shared<beats::heard>());
+  beats::Befriend befriend;
+  *befriend.mutable_address() = c.address_of(home, friendly);
+  c.ask<follower>("k", befriend).get().value();
+  c.seen->on_start = [&](auto& self) {
+    self.every(1s, [&] { self.demonitor(friendly); });
+  };
+  move_on(c, c.followers);
+  c.run_for(2s);
+  caf::anon_send(friendly, caf::close_atom::value);
+  c.run_for(1s);
+  CHECK(c.seen->downs.empty());
 }

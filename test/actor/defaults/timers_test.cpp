@@ -181,6 +181,20 @@ TEST_CASE("timers: a durable one whose handler fails is repeated, with pauses",
   CHECK(c.rung() == 1);
 }
 
+TEST_CASE("timers: the pauses also hold if an exception restarts the actor",
+          "[actor][defaults]") {
+  cluster c{3};
+  c.spawn_region<bell_actor>({.partitions = 1,
+                              .on_exception = troupe::exception_policy::restart,
+                              .durability = durable.durability});
+  c.settle();
+  rings_begun = 0;
+  c.ask<bell>("k", failing(Ring::THROW)).get().value();
+  c.run_for(60s);
+  CHECK(rings_begun >= 3);
+  CHECK(rings_begun <= 6);
+}
+
 TEST_CASE("timers: a rejection is final, and so is a failure in memory",
           "[actor][defaults]") {
   bool is_durable = GENERATE(true, false);

@@ -36,8 +36,10 @@ TEST_CASE("a node without a data directory keeps events where it is started, "
     INFO(said.text << child.output());
     REQUIRE(said.good());
     CHECK(said.body()["message"]["total"] == total);
-    CHECK_THAT(child.output(), has_text("/troupe-data: set another"));
-    CHECK(std::filesystem::exists(here.path() + "/troupe-data/events"));
+    const std::filesystem::directory_iterator own{here.path() + "/troupe-data"};
+    CHECK_THAT(child.output(),
+               has_text(own->path().string() + ": set another"));
+    CHECK(std::filesystem::exists(own->path() / "events"));
   }
 }
 
