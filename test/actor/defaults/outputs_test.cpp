@@ -74,7 +74,7 @@ struct telling_counter : durable_counter {
       child = spawn([told]() -> caf::behavior {
         return {[told](int how) -> caf::result<Sum> {
           told->push_back(how);
-          if (how == 4)
+          if (how == 1 || how == 4) // no requests
             return caf::delegated<Sum>{};
           return sum(how);
         }};
