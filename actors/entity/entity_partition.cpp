@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include <troupe/actors/caller/ask_service.hpp>
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>

@@ -12,6 +12,7 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plain_actor.hpp>
+#include <troupe/actors/plane/promise_anchor.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/actors/subscriber/delivery_element.hpp>
@@ -88,17 +89,6 @@ void restore_after_exception(
   };
   slot = restoring{std::move(slot), &slot};
 }
-
-/// CAF's promise needs a local actor, but only reads its scheduler context.
-class promise_anchor final : public caf::local_actor {
-public:
-  using local_actor::local_actor;
-
-  using abstract_actor::enqueue;
-  void enqueue(caf::mailbox_element_ptr, caf::execution_unit*) override {}
-  void launch(caf::execution_unit*, bool, bool) override {}
-  void on_destroy() override {}
-};
 
 } // namespace
 
@@ -295,9 +285,15 @@ caf::strong_actor_ptr partition::detach_promise() {
   if (!owed || voucher::is_direct(*owed) || voucher::issuer(*owed) != ctrl())
     return ctrl();
   voucher::weaken(*owed);
+  auto& caller = current_mailbox_element()->sender;
+  bool is_partition = caller && partition_endpoint::find(caller);
   caf::actor_config config;
-  return caf::make_actor<promise_anchor, caf::strong_actor_ptr>(
-      caf::invalid_actor_id, node(), &home_system(), config);
+  auto anchor = caf::make_actor<promise_anchor, caf::strong_actor_ptr>(
+      caf::invalid_actor_id, node(), &home_system(), config,
+      caf::weak_actor_ptr{is_partition ? caller.get() : nullptr});
+  if (is_partition)
+    caller = anchor;
+  return anchor;
 }
 
 void partition::protect_handler(default_handler caf::scheduled_actor::*member) {

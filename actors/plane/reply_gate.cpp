@@ -3,6 +3,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/actors/plane/partition_endpoint.hpp>
+#include <troupe/actors/plane/promise_anchor.hpp>
 #include <troupe/actors/plane/voucher.hpp>
 
 namespace troupe {
@@ -36,6 +37,7 @@ void reply_gate::enqueue(caf::mailbox_element_ptr what,
           nullptr);
     return;
   }
+  promise_anchor::restore_sender(*what);
   bool acted = voucher::has_acted(what->stages.back());
   bool direct = voucher::is_direct(what->stages.back());
   auto partition_ptr = voucher::redeem(std::move(what->stages.back()));

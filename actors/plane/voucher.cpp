@@ -7,6 +7,7 @@
 #include <caf/make_actor.hpp>
 
 #include <troupe/actors/plane/partition_endpoint.hpp>
+#include <troupe/actors/plane/promise_anchor.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
@@ -103,6 +104,7 @@ TROUPE_IN_PLACE node_path voucher::take_over(caf::mailbox_element& what,
     auto* owed = in(what);
     if (!owed)
       break;
+    promise_anchor::restore_sender(what);
     direct = is_direct(*owed);
     acted = acted || has_acted(*owed);
     auto& stages = what.stages;

@@ -9,8 +9,8 @@ namespace troupe::health {
 void condition_table::set(std::string_view check, problems found, scope where) {
   std::lock_guard guard{mutex_};
   if (!found.empty())
-    checks_[check] = {std::move(found), where, clock_()};
-  else if (checks_.erase(check) == 0)
+    checks_[std::string{check}] = {std::move(found), where, clock_()};
+  else if (checks_.erase(std::string{check}) == 0)
     return;
   log_changes();
 }
@@ -18,7 +18,8 @@ void condition_table::set(std::string_view check, problems found, scope where) {
 void condition_table::set_for(boot_time span, std::string_view check,
                               problem found) {
   std::lock_guard guard{mutex_};
-  checks_[check] = {{std::move(found)}, scope::node, clock_(), clock_() + span};
+  checks_[std::string{check}] = {
+      {std::move(found)}, scope::node, clock_(), clock_() + span};
   log_changes();
 }
 

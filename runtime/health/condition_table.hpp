@@ -37,8 +37,7 @@ public:
   condition_table(std::function<boot_time()> clock, log_sink log)
       : clock_(std::move(clock)), log_(std::move(log)) {}
 
-  /// Sets these conditions, and clears all others of the check. Its name must
-  /// have static storage.
+  /// Sets these conditions, and clears all others of the check.
   void set(std::string_view check, problems found, scope where = scope::node);
   /// The same for a past event, which the table clears by itself.
   void set_for(boot_time span, std::string_view check, problem found);
@@ -73,7 +72,7 @@ private:
   const std::function<boot_time()> clock_;
   const log_sink log_;
   mutable std::mutex mutex_; // guards the rest
-  std::map<std::string_view, findings> checks_;
+  std::map<std::string, findings> checks_;
   by_name<history> histories_; // by identifier and subject
   std::map<line_budget, std::size_t> lines_;
   boot_time lines_since_{};

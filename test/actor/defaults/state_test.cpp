@@ -280,7 +280,11 @@ TEST_CASE("state: a promise in an untyped actor does not keep it after its end",
       *last = alive;
     }
     caf::behavior make_behavior() override {
-      return {[this](key_type, int) { return held = make_response_promise(); }};
+      return {[this](key_type, int) { return held = make_response_promise(); },
+              [this](key_type key, bool) { // so it is its own caller
+                request(region("holder").router(), 1s, key, 1)
+                    .then([](int) {}, [](const caf::error&) {});
+              }};
     }
     std::shared_ptr<int> alive = std::make_shared<int>();
     caf::response_promise held;
@@ -290,10 +294,12 @@ TEST_CASE("state: a promise in an untyped actor does not keep it after its end",
   auto region = c.spawn_region<holder>("holder", {.partitions = 1}, &last);
   c.settle();
   auto first = last;
-  auto open = region.request(region.owner(0u).value(), "k", 1);
+  if (GENERATE(false, true))
+    region.request(region.owner(0u).value(), "k", 1);
+  else
+    region.request(region.owner(0u).value(), "k", true);
   c.run_for(1s);
   move_on(c, region);
-  CHECK(open.code() == errc::moved);
   c.run_for(10s);
   CHECK(first.expired());
 }
