@@ -45,6 +45,12 @@ void ask_service::inherit(calls::call& request) {
     request.chain = handled.chain.passed_on();
 }
 
+static partition_id target_of(const region_plane& region,
+                                 const calls::call& request) {
+  return request.partition ? *request.partition
+                           : region.partition_for(request.key);
+}
+
 // Nothing is counted while few asks are open.
 shared_limit::user ask_service::share_of(const region_plane& region,
                                          const calls::call& request) const {
@@ -52,7 +58,7 @@ shared_limit::user ask_service::share_of(const region_plane& region,
     return {};
   return shared_limit::user::of(
       region.name,
-      request.partition.value_or(region.partition_for(request.key)),
+      target_of(region, request),
       request.key);
 }
 
@@ -146,7 +152,7 @@ errc ask_service::send(region_plane& region, calls::call& request) {
     partition_key at{};
     if (handling_now())
       at = {region_id{region.id},
-            request.partition.value_or(region.partition_for(request.key))};
+            target_of(region, request)};
     if (request.done)
       message->mid = await_response(request, request.timeout, {}, at);
   } else if (request.done) {

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <caf/detail/scope_guard.hpp>
+
 #include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/subscriber/batch_maker.hpp>
@@ -407,6 +409,10 @@ void own_subscriptions::run(const member_ptr& one) {
   }
   auto message =
       topics::message_for(self_.plane(), one->region, one->key, item);
+  if (item.kind() != proto::TopicItem::GAP)
+    delivering_ = one.get();
+  auto end_delivery =
+      caf::detail::make_scope_guard([this] { delivering_ = nullptr; });
   bool is_handled = message.empty()
                     || message_runner::run_nested(
                         self_,
@@ -419,6 +425,15 @@ void own_subscriptions::run(const member_ptr& one) {
     skip_after_failure(one);
   else if (!one->backlog.empty())
     make_ready(*one);
+}
+
+std::string own_subscriptions::delivering() const {
+  return delivering_ ? delivering_->name() : "";
+}
+
+void own_subscriptions::handler_failed(const std::string& name) {
+  if (auto found = members_.find(name); found != members_.end())
+    skip_after_failure(found->second);
 }
 
 // The actor has missed that item. The pause slows a handler of the welcome that

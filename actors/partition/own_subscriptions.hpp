@@ -36,6 +36,12 @@ public:
   bool deliver_next();
   void after_message();
 
+  /// The name of the subscription whose item is being handled. Empty if there
+  /// is none, and for a gap.
+  std::string delivering() const;
+  /// The handler of its item has failed after a wait.
+  void handler_failed(const std::string& name);
+
 private:
   struct member;
   using member_ptr = boost::intrusive_ptr<member>;
@@ -66,6 +72,7 @@ private:
   std::uint64_t generation_ = 0;           // of the hub
   std::map<std::string, member_ptr> members_; // by the names of their records
   fifo<member_ptr> ready_;
+  const member* delivering_ = nullptr;
   // Subscribed before the hub was there. True: an earlier owner had it too.
   std::map<std::string, bool> renewed_;
   std::map<region_plane*, std::size_t> stalled_;

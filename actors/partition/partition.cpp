@@ -226,10 +226,14 @@ void partition::when_kept(hook_function<> f) {
 }
 
 // Routers, outlets and proxies wait for the commit by themselves.
+bool partition::needs_relay(const caf::abstract_actor* receiver) const {
+  return receiver && receiver != this && runtime_of(this).buffers_output()
+         && (dynamic_cast<const caf::local_actor*>(receiver)
+             || dynamic_cast<const caf::actor_proxy*>(receiver));
+}
+
 caf::strong_actor_ptr partition::relay_to(caf::abstract_actor* receiver) {
-  if (!receiver || receiver == this || !runtime_of(this).buffers_output()
-      || !(dynamic_cast<caf::local_actor*>(receiver)
-           || dynamic_cast<caf::actor_proxy*>(receiver)))
+  if (!needs_relay(receiver))
     return nullptr;
   return make_plain_actor<commit_relay>(
       home_system(), caf::strong_actor_ptr{ctrl()},
@@ -241,7 +245,7 @@ caf::strong_actor_ptr partition::relay_to(caf::abstract_actor* receiver) {
 void partition::send_exit_to(const caf::strong_actor_ptr& receiver,
                              caf::error reason) {
   auto& self = runtime_of(this);
-  if (!receiver || !relay_to(receiver->get())
+  if (!receiver || !needs_relay(receiver->get())
       || self.release_time() != partition_endpoint::release::later)
     return super::send_exit(receiver, std::move(reason));
   std::shared_ptr<void> on_release{

@@ -315,6 +315,7 @@ private:
   static const Dest& after_commit(const Dest& to) requires(!is_handle<Dest>) {
     return to;
   }
+  bool needs_relay(const caf::abstract_actor* receiver) const;
   caf::strong_actor_ptr relay_to(caf::abstract_actor* receiver);
   void send_exit_to(const caf::strong_actor_ptr& receiver, caf::error reason);
   bool is_reminder(const caf::abstract_actor* receiver) const;

@@ -38,6 +38,8 @@ public:
   turn_id turn{};       // from its first wait on
   log_index begun_at{}; // the map's version at that time
   bool is_waiting = false;
+  /// The name of the subscription whose item it handles, if any.
+  std::string subscription;
 };
 
 inline caf::scheduled_actor& actor_of(const calls::call& request) {

@@ -63,11 +63,12 @@ std::string find_unnamed(const node_options& options) {
 
 // Likewise after a change of its name: it takes the directory of its address,
 // which fails with the earlier name.
-std::string find_named(const node_options& options, std::string own) {
+std::string find_named(const node_options& options, std::string own,
+                       bool has_root_owner) {
   bool may_found = options.join.empty() || options.expect > 0;
   if (!may_found || !owner_of(own).empty())
     return own;
-  if (!owner_of(data_root).empty())
+  if (has_root_owner)
     return data_root;
   auto same = find_candidates(options).at_address;
   return same.empty() || options.listen.ends_with(":0") ? own : same.front();
@@ -87,7 +88,7 @@ default_directory find_default_directory(const node_options& options,
     if (name == earlier)
       return {data_root, {}};
     if (keeps_state || name == owner_of(path))
-      return {find_named(options, path), {}};
+      return {find_named(options, path, !earlier.empty()), {}};
     return {};
   }
   if (!keeps_state)

@@ -31,6 +31,8 @@ void begin_wait(partition& self, suspended_handler& handler,
     command->is_in_task = true;
   if (auto timer = request_scope::current()->request.timer)
     partition_runtime::of(self).registered()->timers.handler_waits(timer);
+  else if (auto* registered = partition_runtime::of(self).registered())
+    handler.subscription = registered->subscriptions.delivering();
 }
 
 void end_wait(partition& self, suspended_handler& handler,
@@ -40,19 +42,24 @@ void end_wait(partition& self, suspended_handler& handler,
   handler.is_waiting = false;
   if (auto* turns = runtime.turns()) // none: the actor has ended
     turns->end_wait(handler.turn, !has_failed);
-  if (command && !runtime.mailbox.has_quit()) {
+  if (!command && request.timer == 0 && handler.subscription.empty())
+    return;
+  if (runtime.mailbox.has_quit())
+    return;
+  if (command) {
     command->is_in_task = false;
     runtime.commands()->handler_ended(command, has_failed);
   }
-  if (request.timer != 0 && !runtime.mailbox.has_quit()) {
-    using outcome = timer_driver::outcome;
-    auto* scope = request_scope::current();
-    bool is_rejected = scope && scope->request.is_rejected;
-    runtime.registered()->timers.handler_ended(
-        request.timer, std::uncaught_exceptions() > 0 ? outcome::exception
-                       : has_failed && !is_rejected   ? outcome::error
-                                                      : outcome::success);
-  }
+  using outcome = timer_driver::outcome;
+  auto* scope = request_scope::current();
+  bool is_rejected = scope && scope->request.is_rejected;
+  auto how = std::uncaught_exceptions() > 0 ? outcome::exception
+             : has_failed && !is_rejected   ? outcome::error
+                                            : outcome::success;
+  if (request.timer != 0)
+    runtime.registered()->timers.handler_ended(request.timer, how);
+  else if (!handler.subscription.empty() && how != outcome::success)
+    runtime.registered()->subscriptions.handler_failed(handler.subscription);
 }
 
 // These come from mistakes in a program. All others pass, or say nothing about

@@ -57,6 +57,29 @@ struct clumsy_follower : troupe::typed_partition<follower> {
   int failures = 0;
 };
 
+/// Fails at its second tick, after a wait.
+struct slow_follower : troupe::typed_partition<follower> {
+  slow_follower(caf::actor_config& cfg, troupe::partition_context context,
+                beats::names* to)
+      : typed_partition(cfg, std::move(context)), got(to) {}
+
+  void on(key_type key, const beats::Follow& m) {
+    subscribe<beats::drum>(this, key, m);
+  }
+  void on(key_type, const beats::Befriend&) {}
+  void on(key_type, const beats::Welcome&) { got->push_back("welcome"); }
+  task<void> on(key_type key, const beats::Tick&) {
+    *co_await ask<sleeper>(key, sleep_of(50));
+    if (++ticks == 2)
+      throw std::runtime_error{"not now"};
+    got->push_back("tick");
+  }
+  void on(key_type, const troupe::gap&) { got->push_back("gap"); }
+
+  beats::names* got;
+  int ticks = 0;
+};
+
 } // namespace
 
 TEST_CASE("own subscriptions: an item whose handler fails is a gap",
@@ -76,6 +99,22 @@ TEST_CASE("own subscriptions: an item whose handler fails is a gap",
   c.run_for(1s);
   CHECK(got
         == beats::names{"welcome", "tick", "gap", "gap", "welcome", "tick"});
+}
+
+TEST_CASE("own subscriptions: a handler that fails after a wait gets a gap",
+          "[actor][defaults]") {
+  beats::names got;
+  beats::band c{beats::kind::durable};
+  c.spawn_region<sleeper_actor>({.partitions = 1});
+  c.spawn_region<slow_follower>({.partitions = 1}, &got);
+  c.settle();
+  c.ask<follower>("k", follow("ann")).get().value();
+  c.run_for(1s);
+  *c.send(beat(GENERATE(2, 4))); // with and without a backlog
+  c.run_for(5s);
+  *c.send(beat());
+  c.run_for(1s);
+  CHECK(got == beats::names{"welcome", "tick", "gap", "welcome", "tick"});
 }
 
 TEST_CASE("own subscriptions: publications during a move and a restart arrive",
