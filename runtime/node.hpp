@@ -203,6 +203,8 @@ public:
   std::string http_url() const;
   /// Before `start`, only a name that the options give.
   std::string name() const;
+  /// The lowest release number among the members. It is 0 before `start`.
+  std::uint32_t cluster_release() const;
 
   /// The members and owners as this node knows them. Empty before it has
   /// joined.

@@ -87,6 +87,9 @@ struct node_options {
   /// Without `data`, use a temporary directory even for regions with a state,
   /// as tests do. Stopping the node then deletes that state.
   bool temporary_data = false;
+  /// The release number of the program. Handlers can read the lowest among the
+  /// cluster's members, to use something new only when all have it.
+  std::uint32_t release = 0;
 };
 
 /// `labels`, and `machine` as the label `troupe.machine`.

@@ -16,6 +16,9 @@ struct broken_handlers {
   static inline std::atomic<int> count = 0;
 };
 
+/// While it is set, each `Step` throws.
+inline std::atomic<bool> steps_throw = false;
+
 /// The id of work that always fails.
 inline constexpr std::uint64_t hopeless = 1'000'000;
 
@@ -53,7 +56,7 @@ struct recorder : troupe::entity<recorder, Record> {
     }
     if (m.erase())
       erase();
-    if (m.ending() == Step::THROW)
+    if (m.ending() == Step::THROW || steps_throw)
       throw std::runtime_error{"a bug"};
     if (m.ending() == Step::REJECT
         || (m.ending() == Step::REJECT_IF_ODD && state().steps_size() % 2 == 1))

@@ -157,9 +157,22 @@ void coordinator_actor::follow_level() {
   plane_.addresses().monitor_again();
 }
 
+// Before any partition starts.
+void coordinator_actor::follow_releases_and_losses() {
+  auto& map = core_->map();
+  plane_.set_releases(core_->config().release, map.lowest_release());
+  for (auto& [id, region] : map.regions())
+    if (auto* known = region.settings.entities
+                          ? plane_.find(region.settings.name)
+                          : nullptr)
+      known->rewound_at = region.rewound_at.value;
+}
+
 void coordinator_actor::perform() {
   plane_.set_cluster_clock(core_->clock().offset()); // before any lease
   follow_level();
+  if (core_->map().version() != plane_.map_version())
+    follow_releases_and_losses();
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
     for (auto& effect : effects)
       std::visit([this](auto& x) { on(x); }, effect);
@@ -413,6 +426,7 @@ void coordinator_actor::on(const region_changed& x) {
   plane_.region_known(x.region, region->settings.name,
                       region->settings.partitions, region->settings.durable(),
                       region->growth);
+  plane_.find(region->settings.name)->rewound_at = region->rewound_at.value;
   if (region->settings.entities)
     wake_splitting(*region);
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end()) {

@@ -110,6 +110,7 @@ private:
 
   boot_time begin() { return begun_ = now(); }
   void follow_level();
+  void follow_releases_and_losses();
   void plan_tick();
   void let_go();
   void watch_handlers();

@@ -55,6 +55,7 @@ public:
 
   boot_time steady_now() override { return plane_.now(); }
   wall_time wall_now() override { return now_of(plane_).wall; }
+  std::uint32_t cluster_release() override { return plane_.cluster_release(); }
   key_layout layout_of(std::string_view region) override;
   void after(boot_time delay, std::function<void()> task) override {
     loop_.after(delay, std::move(task));

@@ -6,6 +6,7 @@
 #include <troupe/actors/caller/ask_service.hpp>
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
+#include <troupe/actors/entity/executable_id.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>
 #include <troupe/actors/entity/pending_reads.hpp>
 #include <troupe/actors/entity/work_report.hpp>
@@ -14,6 +15,7 @@
 #include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/partition/waiting_requests.hpp>
 #include <troupe/actors/plane/session_request.hpp>
+#include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/format/derived_limits.hpp>
@@ -591,6 +593,18 @@ private:
     return newest_format_at(plane_.level());
   }
   boot_time read_clock() override { return plane_.now(); }
+  std::uint32_t cluster_release() override { return plane_.cluster_release(); }
+  std::uint32_t executable() override {
+    if (executable_ == 0)
+      executable_ = executable_id(&type_, plane_.own_release());
+    return executable_;
+  }
+  std::string canonical(std::string_view type,
+                        std::string_view bytes) override {
+    return canonical_bytes(type, bytes);
+  }
+  std::string_view cluster_id() override { return plane_.cfg().cluster; }
+  std::uint64_t rewound_at() override { return region_.rewound_at; }
 
   bool is_blocked() override { return plane_.blocklist().blocks_current(); }
 
@@ -630,6 +644,7 @@ private:
   waiting_requests polls_;              // the host answers them
   pending_reads reads_{*this, runtime_};
   std::size_t mirror_count_ = 0;
+  std::uint32_t executable_ = 0; // until a job needs it
   proto::EntityWrites event_;
   bool results_go_first_ = false;
   step_pacer pacer_;

@@ -171,6 +171,7 @@ errc entity_runtime::start_external(const entity_type& type, call&& request) {
     request.procedure = request.type == scan_type             ? start_scan
                         : request.type == scrub_type          ? start_scrub
                         : request.type == entities::find_type ? type.find
+                        : request.type == resolve_hold_type   ? start_decision
                         : request.type == change_views_type ? start_view_command
                                                             : nullptr;
   else
@@ -239,7 +240,8 @@ view_service::local_views entity_runtime::local_views() {
       own.count += link->view_count;
       if (auto found = link->findings())
         for (auto& one : found->views.views())
-          own.is_reloading = own.is_reloading || one.reloading() > 0;
+          own.is_reloading =
+              own.is_reloading || one.reloading() + one.stale() > 0;
     }
   return all;
 }

@@ -128,6 +128,10 @@ const stream_place* partition::place() const {
   return runtime_of(this).place();
 }
 
+std::uint32_t partition::cluster_release() const {
+  return runtime_of(this).plane().cluster_release();
+}
+
 std::optional<std::chrono::milliseconds> partition::time_left() const {
   auto* scope = request_scope::current();
   if (!scope || !scope->request.limit)

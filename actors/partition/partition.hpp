@@ -69,6 +69,8 @@ public:
   /// The time until the deadline of the request that this handler works for.
   /// None for a one-way message, a request of CAF's own, a hook or a timer.
   std::optional<std::chrono::milliseconds> time_left() const;
+  /// The lowest release number among the cluster's members.
+  std::uint32_t cluster_release() const;
 
   /// Another region that this node knows, of partition actors or of entities.
   /// Throws if there is none of that name.

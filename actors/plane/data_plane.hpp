@@ -222,6 +222,13 @@ public:
   /// The map level that all nodes support.
   std::uint32_t level() const { return level_; }
   void set_level(std::uint32_t level) { level_ = level; }
+  /// The release number of this node's program, and the lowest of all members.
+  std::uint32_t own_release() const { return own_release_; }
+  std::uint32_t cluster_release() const { return cluster_release_; }
+  void set_releases(std::uint32_t own, std::uint32_t lowest) {
+    own_release_ = own;
+    cluster_release_ = std::min(own, lowest);
+  }
   /// The map whose stops this node's partitions have been told about.
   log_index map_version() const { return map_version_; }
   /// This node is to restart, alone or because the whole cluster stops.
@@ -292,6 +299,8 @@ private:
   std::atomic<std::uint64_t> malformed_{0};
   std::atomic<std::uint32_t> second_{0};
   std::atomic<std::uint32_t> level_{0};
+  std::atomic<std::uint32_t> own_release_{0};
+  std::atomic<std::uint32_t> cluster_release_{0};
   std::atomic<log_index> map_version_{};
   std::atomic<bool> restarts_{false};
   std::atomic<bool> cluster_rests_{false};

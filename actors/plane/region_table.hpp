@@ -113,6 +113,8 @@ struct region_plane {
   partition_id partition_for(std::string_view key) const {
     return layout().partition_for(key);
   }
+  /// As `region_record::rewound_at`.
+  std::atomic<std::uint64_t> rewound_at{0};
   /// Of a region of entities, once the map has it.
   region_growth growth() const {
     std::lock_guard guard{growth_mutex_};

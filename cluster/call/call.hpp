@@ -116,6 +116,8 @@ struct call {
   /// By a coroutine, which cannot go on without the reply.
   bool is_awaited = false;
   receiver to = receiver::entity;
+  /// Of a procedure: the cluster's release number at its first start.
+  std::uint32_t release = 0;
   trace_context trace{};
   rare<tracing::span> span{}; // ends with the call
   /// The `caf::scheduled_actor` that sends the call, and in which `done` runs.

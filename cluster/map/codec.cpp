@@ -120,6 +120,7 @@ void to_proto(const region_record& from, proto::Region& to) {
   to.set_id(from.id.value);
   to_proto(from.settings, *to.mutable_settings());
   to.set_durability_unstated(from.is_durability_unstated);
+  to.set_rewound_at(from.rewound_at.value);
   if (from.announced)
     to_proto(*from.announced, *to.mutable_announced());
   if (from.settings.entities)
@@ -151,6 +152,7 @@ void to_proto(const node_record& from, proto::NodeRecord& to) {
   to.set_reserved(from.reserved);
   to.set_stopped(from.stopped);
   to.set_decommissioned(from.decommissioned);
+  to.set_release(from.release);
 }
 
 std::optional<node_record> from_proto(const proto::NodeRecord& from) {
@@ -181,6 +183,7 @@ std::optional<node_record> from_proto(const proto::NodeRecord& from) {
   to.reserved = from.reserved();
   to.stopped = from.stopped();
   to.decommissioned = from.decommissioned();
+  to.release = from.release();
   return to;
 }
 

@@ -92,6 +92,8 @@ public:
   log_index version() const { return version_; }
 
   const std::map<node_id, node_record>& nodes() const { return nodes_; }
+  /// Among the members that have run. It is 0 below `map_level_releases`.
+  std::uint32_t lowest_release() const;
   /// For each node id, the last start that is down, has left or is replaced.
   std::map<node_id, incarnation> ended_starts() const;
   const node_record* node(node_id id) const;

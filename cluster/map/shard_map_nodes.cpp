@@ -165,6 +165,8 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
   }
   if (level_ >= map_level_wishes)
     node.reserved = cmd.reserved();
+  if (level_ >= map_level_releases)
+    node.release = cmd.release();
   auto gap = was_up ? 0 : since(ctx, node.since_us);
   bool returns = node.intent == intent::restart;
   if (fresh || !was_up)
@@ -184,6 +186,15 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
     event.set_text("incarnation " + std::to_string(started.value));
   }
   return {{}, node.id, {}};
+}
+
+// A member that is down counts, because it may return with the same program.
+std::uint32_t shard_map::lowest_release() const {
+  std::optional<std::uint32_t> lowest;
+  for (auto& [id, node] : nodes_)
+    if (node.is_member() && node.incarnation)
+      lowest = std::min(lowest.value_or(node.release), node.release);
+  return lowest.value_or(0);
 }
 
 // Its lease is over, so nobody owns what it owned. What stopped for a restart

@@ -250,6 +250,10 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
           && !was_saved)
         lost.set_cause("not saved");
       a->replicas.reset(); // nothing of before is waited for
+      if (auto& of = regions_.at(region_id{row.region()});
+          level_ >= map_level_releases && of.settings.entities
+          && of.settings.durable())
+        of.rewound_at = ctx.at;
       if (node_id has{row.source()}; has && level_ >= map_level_move_targets) {
         lost.set_text("it goes on from the older copy on " + name_of(has));
         a->replicas = replica_set{{has}, {}, ctx.at};

@@ -60,6 +60,7 @@ bool shard_map::restore(const proto::MapSnapshot& from) {
     region.id = region_id{row.id()};
     region.settings = from_proto(row.settings());
     region.is_durability_unstated = row.durability_unstated();
+    region.rewound_at = log_index{row.rewound_at()};
     if (row.has_announced())
       region.announced = from_proto(row.announced());
     for (auto host : row.hosts())

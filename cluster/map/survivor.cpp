@@ -56,6 +56,8 @@ shard_map survivor_map(const shard_map& last, node_id survivor,
       hosts.Add(survivor.value);
     // Only the data on the survivor's disk remains.
     bool durable = region.settings().durability() != 0;
+    if (durable && region.settings().entities())
+      region.set_rewound_at(at.value);
     partition_id p = 0;
     for (auto& a : *region.mutable_partitions()) {
       partition_key key{region_id{region.id()}, p++};

@@ -76,6 +76,8 @@ inline constexpr std::uint32_t map_level_deadlines = 17;
 inline constexpr std::uint32_t map_level_defaults = 17;
 /// The timers, subscriptions and monitors of partition actors are stored.
 inline constexpr std::uint32_t map_level_registrations = 17;
+/// Nodes have release numbers, and regions remember losses of data.
+inline constexpr std::uint32_t map_level_releases = 17;
 /// Subscriptions, actor handles in messages, and monitors of actors' exits.
 inline constexpr std::uint32_t map_level_topics = 16;
 /// A restore keeps the regions that no node hosts.
@@ -126,6 +128,7 @@ struct node_record {
   bool reserved = false;       // for partitions that want a label of it
   bool stopped = false;        // down, in order after a drain; decides nothing
   bool decommissioned = false; // it leaves, or has left, for good
+  std::uint32_t release = 0;   // of its program
 
   std::string_view zone() const { return zone_in(labels); }
   /// The map also remembers those that have left, or were removed.
@@ -212,6 +215,8 @@ struct region_record {
   region_growth growth; // only if it hosts entities
   /// The program that created it chose no durability, so it gets no state.
   bool is_durability_unstated = false;
+  /// When a partition of these durable entities has last lost data.
+  log_index rewound_at{};
 
   key_layout layout() const {
     return settings.entities ? growth.layout

@@ -67,6 +67,7 @@ proto::CommandRequest announcer::node_up() const {
   up.set_margin_ms(static_cast<std::uint64_t>(times.margin.count()));
   up.set_keeps_disk(node_.config.keeps_disk);
   up.set_reserved(node_.config.reserved);
+  up.set_release(node_.config.release);
   return what;
 }
 
@@ -115,7 +116,9 @@ void announcer::announce_all(boot_time now) {
       node_.joined()
       && ((node_.map.level() >= 2 && self->lease != node_.settings().lease)
           || (node_.map.level() >= map_level_wishes
-              && self->reserved != node_.config.reserved));
+              && self->reserved != node_.config.reserved)
+          || (node_.map.level() >= map_level_releases
+              && self->release != node_.config.release));
   if (!node_.joined() || unsaid
       || self->http_address != node_.config.http_address
       || self->address != node_.config.address)

@@ -30,6 +30,7 @@ struct node_config {
   coordinator::strategies strategies;
   /// A cluster time from near the end of its last run; 0: unknown.
   std::uint64_t last_time_ms = 0;
+  std::uint32_t release = 0; // of the program
 };
 
 /// What the rest of the process has observed. Heartbeats carry it to the

@@ -65,6 +65,7 @@ function nodeRows(nodes) {
     ['CPU cores', measured(usage => usage.cpu.toFixed(2)), 'number'],
     ['Memory', measured(memory)],
     ['Disk', measured(disk)],
+    ['Release', node => node.release ?? muted(format.NONE), 'number'],
     ['Version', node => node.version === session.status?.version || !node.version
       ? node.version : badge(node.version, 'warn')],
     ['', command, 'number'],

@@ -61,7 +61,7 @@
  *   accept_loss?:boolean}} MoveRequest
  * @typedef {{id:number, name:string, incarnation:number, address:string, http:string,
  *   roles:string[], labels:Record<string,string>, weight:number, status:string, member:string|null,
- *   partitions:Record<string,number>, version:string, reserved:boolean,
+ *   partitions:Record<string,number>, version:string, release?:number, reserved:boolean,
  *   failed_starts?:FailedStarts[]}} Node
  * @typedef {{node:string, cpu:number, calls_per_second:number, memory_bytes:number,
  *   memory_limit_bytes:number, disk_free_bytes:number, disk_bytes:number}} NodeActivity
@@ -76,8 +76,8 @@
  *   state_on?:string, keepers?:string[], keepers_left?:string[], learner?:string, wants?:string,
  *   unmet?:string, parked?:boolean}} Partition
  * @typedef {{kind:string, type?:string, key?:string, count:number, bytes:number, oldest_ms:number,
- *   not_due?:number, jobs?:number, unjournalled_jobs?:number,
- *   calls_in_transit?:number}} PendingGroup
+ *   not_due?:number, jobs?:number, unjournalled_jobs?:number, calls_in_transit?:number,
+ *   spared_undos?:number}} PendingGroup
  * @typedef {{groups:PendingGroup[], largest:PendingGroup[], pauses:PendingPause[], missed?:number,
  *   next:string|null, jobs?:Job[], contended?:ContendedEntity[]}} PendingPage
  * @typedef {{kind?:string, type?:string, key?:string, key_hidden?:boolean,

@@ -2,7 +2,7 @@
 add_library(troupe_codec STATIC codec.cpp)
 target_link_libraries(troupe_codec PUBLIC troupe_options troupe_replies)
 
-add_library(troupe_entities STATIC hosting.cpp node_entities.cpp)
+add_library(troupe_entities STATIC hosting.cpp mirror_guard.cpp node_entities.cpp)
 target_link_libraries(troupe_entities PUBLIC troupe_codec troupe_entity_actors
   troupe_runtime troupe_rocks)
 # Only programs that use this object file link RocksDB.

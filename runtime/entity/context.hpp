@@ -28,6 +28,10 @@ public:
   std::optional<std::chrono::milliseconds> time_left() const {
     return port_->time_left();
   }
+  /// The lowest release number among the cluster's members when the procedure
+  /// first began. So it is the same when a job is replayed, and when a caller
+  /// repeats its idempotency key.
+  std::uint32_t cluster_release() const { return port_->release(); }
 
   /// Only for const handlers, and for procedures that take a `read_context`.
   template <class E, class M>

@@ -50,6 +50,8 @@ protected:
   std::optional<std::chrono::milliseconds> time_left() const {
     return turn_->time_left;
   }
+  /// The lowest release number among the cluster's members.
+  std::uint32_t cluster_release() const { return turn_->release; }
   /// The trace context of this handler. Its messages and effects inherit it.
   const trace_context& trace() const { return turn_->trace; }
 

@@ -1,12 +1,12 @@
 #pragma once
 
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
 #include <troupe/cluster/entity/format/mirror_batch.hpp>
 #include <troupe/runtime/entity/codec.hpp>
+#include <troupe/runtime/entity/mirror_guard.hpp>
 
 namespace troupe {
 
@@ -23,12 +23,6 @@ struct mirror_batch {
   /// A later state of a key has a higher version. Batches can arrive late, so
   /// ignore a row if the destination has a higher version for its key.
   std::int64_t version = 0;
-};
-
-/// A mirror throws this if its destination is up, but will not take some row of
-/// the batch. troupe finds that row, and sets it apart.
-struct row_refused : std::runtime_error {
-  using runtime_error::runtime_error;
 };
 
 namespace entities {
@@ -54,31 +48,34 @@ std::string erase_obsolete_rows(const F& f, std::string_view request) {
 }
 
 template <class State, class F>
+std::string store_rows(const F& f, std::uint64_t version,
+                       std::string_view rows) {
+  mirror_batch<State> batch{{}, static_cast<std::int64_t>(version)};
+  auto result = result_text(mirror_result::stored);
+  for (mirror_row row; row.read(rows);) {
+    auto& added = batch.rows.emplace_back();
+    added.key = row.key;
+    if (row.is_stored)
+      decode(row.state, added.state.emplace());
+    if (row.is_stored && has_unknown_fields(*added.state))
+      put_fields(result, row.key);
+  }
+  f(std::as_const(batch));
+  return result;
+}
+
+template <class State, class F>
 effect_function mirror_function(F f) {
   static_assert(
       std::invocable<const F&, const mirror_batch<State>&>,
       "a mirror has the form void f(const troupe::mirror_batch<State>&), and "
       "must not be mutable, because several threads call it");
   return [f = std::move(f)](const attempt&, std::string_view bytes) {
-    mirror_batch<State> batch;
-    read_fields(bytes, batch.version);
-    if (batch.version == 0)
-      return erase_obsolete_rows(f, bytes);
-    auto result = result_text(mirror_result::stored);
-    for (mirror_row row; row.read(bytes);) {
-      auto& added = batch.rows.emplace_back();
-      added.key = row.key;
-      if (row.is_stored)
-        decode(row.state, added.state.emplace());
-      if (row.is_stored && has_unknown_fields(*added.state))
-        put_fields(result, row.key);
-    }
-    try {
-      f(std::as_const(batch));
-    } catch (const row_refused& error) {
-      return result_text(mirror_result::refused, error.what());
-    }
-    return result;
+    auto header = mirror_header::take(bytes);
+    return mirror_guard::run(header, [&] {
+      return header.version == 0 ? erase_obsolete_rows(f, bytes)
+                                 : store_rows<State>(f, header.version, bytes);
+    });
   };
 }
 

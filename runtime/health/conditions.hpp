@@ -478,8 +478,9 @@ TROUPE_CONDITION(
 TROUPE_CONDITION(job_stalled, urgent,
                  "on {node}, a job {target} of region {region} has made no "
                  "progress for {time}, and waits for {cause}",
-                 "it continues when the cause is removed; see it with: "
-                 "troupectl pending {region}");
+                 "it continues when the cause is removed, which is a rollback "
+                 "if its replay differs; see it with: troupectl pending "
+                 "{region}");
 TROUPE_CONDITION(
     messages_overdue, warning,
     "on {node}, a message of region {region} has been waiting for {time}",
@@ -520,9 +521,11 @@ TROUPE_CONDITION(
     "them, and its options --retry {target} and --skip {target} end the wait");
 TROUPE_CONDITION(
     mirror_stale, warning,
-    "on {node}, mirror {target} of region {region} is stale: after the "
-    "restore, its destination may have other data than the cluster",
-    "troupectl views {region} --rebuild {target} --wait");
+    "on {node}, mirror {target} of region {region} is stale: its destination "
+    "may have other data than the cluster",
+    "it loads the destination again by itself, which troupectl views {region} "
+    "shows; after a restore with --hold, or if the destination has another "
+    "owner, add --rebuild {target}, and --take-over to replace that owner");
 TROUPE_CONDITION(
     view_missing, urgent,
     "{count} partitions of region {region} have lacked the {kind} {target} for "

@@ -144,6 +144,9 @@ struct pending_group {
   TROUPE_FIELD(std::uint64_t, jobs, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, unjournalled_jobs, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, calls_in_transit, .if_default = omit){};
+  /// The undos that a drop without a type keeps. Only its own `count` lacks
+  /// them.
+  TROUPE_FIELD(std::uint64_t, spared_undos, .if_default = omit){};
 };
 
 /// An omitted field matches everything, except for a hidden key.

@@ -130,6 +130,7 @@ struct node_row {
   TROUPE_FIELD(member_kind, member, .if_default = null){};
   TROUPE_FIELD(by_name<std::uint32_t>, partitions){}; // by region
   TROUPE_FIELD(std::string, version){};
+  TROUPE_FIELD(std::uint32_t, release, .if_default = omit){}; // of the program
   TROUPE_FIELD(bool, reserved){};
   TROUPE_FIELD(std::vector<failed_starts_row>, failed_starts,
                .if_default = omit){};

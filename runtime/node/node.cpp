@@ -89,6 +89,10 @@ std::string node::name() const {
   return impl_->node_.identity.name;
 }
 
+std::uint32_t node::cluster_release() const {
+  return impl_->node_.actors->plane().cluster_release();
+}
+
 cluster_view node::view() const {
   return impl_->node_.actors->plane().views().current();
 }

@@ -309,6 +309,7 @@ failure node::impl::open_core() {
   config.labels = labels_of(node_.options);
   config.reserved = node_.options.reserved;
   config.weight = node_.options.weight;
+  config.release = node_.options.release;
   config.version = version();
   config.keeps_disk = !node_.temporary;
   config.time_ms = wall_ms();

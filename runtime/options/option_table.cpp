@@ -111,6 +111,8 @@ const option_row rows[] = {
         "Reserve this node for partitions that want one of its labels"),
     row_of<&n::weight>("weight", "", 0, 1000000, here,
                        "Relative capacity; 0 takes no partitions or replicas"),
+    row_of<&n::release>("release", "", 0, 4'000'000'000, here,
+                        "The release number of the program"),
     row_of<&n::log>("log", "level", 0, 0, at_once, "Log level",
                     "debug, info, warn, error, off"),
     row_of<&n::log_format>("log_format", "format", 0, 0, here,

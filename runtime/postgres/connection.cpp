@@ -2,10 +2,14 @@
 
 #include <poll.h>
 
+#include <algorithm>
+#include <format>
 #include <optional>
 #include <utility>
 
 #include <libpq-fe.h>
+
+#include <troupe/cluster/map/partitioning.hpp>
 
 namespace troupe::postgres {
 
@@ -32,19 +36,27 @@ server_error error_in(const PGresult& result) {
           state ? state : ""};
 }
 
+bool concerns_server(const std::runtime_error& error) {
+  const auto* answer = dynamic_cast<const server_error*>(&error);
+  return !answer || !answer->keeps_connection();
+}
+
 } // namespace
 
 // A former primary refuses writes with the class 25.
 bool server_error::keeps_connection() const {
+  constexpr std::string_view statement_timeout = "57014";
   auto kind = state.substr(0, 2);
   return kind == "22" || kind == "23" || kind == "40" || kind == "42"
-         || kind == "54" || kind == "P0";
+         || kind == "54" || kind == "P0" || state == statement_timeout;
 }
 
 // -- one connection -----------------------------------------------------------
 
-connection::connection(const connection_settings& settings)
-    : timeout_(settings.timeout), handle_(settings.connect(), PQfinish) {
+connection::connection(const connection_settings& settings, std::string tag)
+    : timeout_(settings.timeout),
+      tag_(std::move(tag)),
+      handle_(settings.connect(), PQfinish) {
   if (PQstatus(handle_.get()) != CONNECTION_OK
       || PQsetnonblocking(handle_.get(), 1) != 0
       || PQenterPipelineMode(handle_.get()) != 1)
@@ -66,7 +78,7 @@ void connection::send(const statement& request) {
     lengths.push_back(static_cast<int>(one.value.size()));
     formats.push_back(one.is_binary);
   }
-  if (PQsendQueryParams(handle_.get(), request.sql.c_str(),
+  if (PQsendQueryParams(handle_.get(), (tag_ + request.sql).c_str(),
                         static_cast<int>(values.size()), nullptr, values.data(),
                         lengths.data(), formats.data(), 0)
       != 1)
@@ -94,8 +106,7 @@ void connection::await_result(clock::time_point deadline) {
   }
 }
 
-// The server gives up first, so no abandoned statement goes on waiting for a
-// lock.
+// The server gives up first, except in a commit.
 std::vector<std::string> connection::run(const statement& request) {
   auto deadline = clock::now() + timeout_ + std::chrono::seconds{1};
   send({"SELECT set_config('statement_timeout', $1, true)",
@@ -128,6 +139,13 @@ std::vector<std::string> connection::run(const statement& request) {
 
 // -- the pool -----------------------------------------------------------------
 
+connection_pool::connection_pool(connection_settings settings,
+                                 std::string_view table)
+    : settings_(std::move(settings)),
+      tag_(std::format("/* troupe {:x} {} */ ", hash_of(table),
+                       settings_.timeout)) {
+}
+
 std::optional<connection> connection_pool::take_idle() {
   std::lock_guard guard{mutex_};
   if (idle_.empty())
@@ -151,17 +169,76 @@ void connection_pool::close_idle() {
 // The server may have closed an idle connection, or stopped being the primary.
 std::vector<std::string> connection_pool::run(const statement& request) {
   if (auto idle = take_idle()) {
-    auto soon = std::chrono::steady_clock::now() + std::chrono::seconds{1};
+    auto soon = clock::now() + std::chrono::seconds{1};
     try {
       return run_on(std::move(*idle), request);
     } catch (const std::runtime_error& error) {
-      const auto* answer = dynamic_cast<const server_error*>(&error);
-      if ((answer && answer->keeps_connection())
-          || std::chrono::steady_clock::now() > soon)
+      if (!concerns_server(error) || clock::now() > soon) {
+        end_attempt(false, &error);
         throw;
+      }
     }
   }
-  return run_on(connection{settings_}, request);
+  return run_on_new(request);
+}
+
+std::vector<std::string> connection_pool::run_on_new(const statement& request) {
+  bool is_trial = begin_attempt();
+  try {
+    connection fresh{settings_, tag_};
+    end_abandoned(fresh);
+    auto row = run_on(std::move(fresh), request);
+    end_attempt(is_trial, nullptr);
+    return row;
+  } catch (const std::runtime_error& error) {
+    end_attempt(is_trial, &error);
+    throw;
+  }
+}
+
+// A commit waits for a synchronous standby without a limit, and its process
+// does not notice a closed connection. Nobody counts on such a commit.
+void connection_pool::end_abandoned(connection& fresh) const {
+  auto each = [&](const std::string& what) {
+    return fresh.run(
+        {"SELECT count(" + what
+             + ") FROM pg_stat_activity WHERE usename = session_user"
+               " AND pid <> pg_backend_pid() AND strpos(query, $1) = 1 AND "
+               "xact_start < clock_timestamp() - $2::int * interval '1 ms'",
+         {{tag_}, {std::to_string(settings_.timeout.count())}}});
+  };
+  if (each("pid").at(0) == "0")
+    return;
+  constexpr auto text = "PostgreSQL has not finished earlier batches; is a "
+                        "synchronous standby down?";
+  try {
+    each("pg_terminate_backend(pid)");
+  } catch (const server_error& error) {
+    throw std::runtime_error{std::format("{} {}", text, error.what())};
+  }
+  throw std::runtime_error{text};
+}
+
+bool connection_pool::begin_attempt() {
+  std::lock_guard guard{mutex_};
+  if (failures_ == 0)
+    return false;
+  if (clock::now() < retry_at_)
+    throw std::runtime_error{error_};
+  retry_at_ = clock::time_point::max();
+  return true;
+}
+
+void connection_pool::end_attempt(bool is_trial,
+                                  const std::runtime_error* error) {
+  std::lock_guard guard{mutex_};
+  bool has_failed = error && concerns_server(*error);
+  if (!is_trial && (!has_failed || failures_ > 0))
+    return;
+  failures_ = has_failed ? failures_ + 1 : 0;
+  error_ = has_failed ? error->what() : "";
+  retry_at_ =
+      clock::now() + std::chrono::milliseconds{50 << std::min(failures_, 5u)};
 }
 
 std::vector<std::string> connection_pool::run_on(connection used,

@@ -40,7 +40,8 @@ struct server_error : std::runtime_error {
 /// Threads: one at a time.
 class connection {
 public:
-  explicit connection(const connection_settings& settings);
+  /// Each statement begins with the `tag`.
+  connection(const connection_settings& settings, std::string tag);
 
   /// Returns the values of the first row, if there is one.
   std::vector<std::string> run(const statement& request);
@@ -53,30 +54,44 @@ private:
   [[noreturn]] void fail() const;
 
   std::chrono::milliseconds timeout_;
+  std::string tag_;
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> handle_;
 };
 
 /// Has as many connections as threads have used at once. After an error that
-/// concerns the server, it closes them all, and so finds the new primary.
+/// concerns the server, it closes them all, and so finds the new primary. It
+/// then tries one connection at a time, with pauses, until that one works.
 ///
 /// Threads: any.
 class connection_pool {
 public:
-  explicit connection_pool(connection_settings settings)
-      : settings_(std::move(settings)) {}
+  /// The pools of one `table` end each other's abandoned statements.
+  connection_pool(connection_settings settings, std::string_view table);
 
   /// The statement may run twice.
   std::vector<std::string> run(const statement& request);
 
 private:
+  using clock = std::chrono::steady_clock;
+
   std::vector<std::string> run_on(connection used, const statement& request);
+  std::vector<std::string> run_on_new(const statement& request);
+  void end_abandoned(connection& fresh) const;
+  /// Throws during a pause. Returns whether this attempt ends an outage.
+  bool begin_attempt();
+  void end_attempt(bool is_trial, const std::runtime_error* error);
   std::optional<connection> take_idle();
   void give_back(connection used);
   void close_idle();
 
   const connection_settings settings_;
-  std::mutex mutex_; // guards the rest
+  const std::string tag_; // a comment that begins each statement
+  std::mutex mutex_;      // guards the rest
   std::vector<connection> idle_;
+  // Of the current outage.
+  unsigned failures_ = 0;
+  std::string error_;
+  clock::time_point retry_at_; // the maximum while a trial runs
 };
 
 } // namespace troupe::postgres

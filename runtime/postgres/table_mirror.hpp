@@ -49,10 +49,8 @@ private:
   };
 
   void store(std::int64_t version, const std::vector<row>& rows) const;
-  std::vector<std::string> run(const struct statement& request) const;
 
-  std::shared_ptr<class connection_pool> pool_;
-  std::string table_; // quoted
+  std::shared_ptr<class guarded_table> table_;
 };
 
 } // namespace troupe::postgres

@@ -102,6 +102,10 @@ void cluster::start(std::size_t node) {
   impl_->start(node);
 }
 
+void cluster::set_release(std::size_t node, std::uint32_t release) {
+  impl_->at(node).traits.release = release;
+}
+
 void cluster::stop(std::size_t node, node::stop_kind how) {
   impl_->stop(node, how);
 }

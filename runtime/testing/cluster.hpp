@@ -34,6 +34,7 @@ struct node_traits {
   std::map<std::string, std::string> labels{};
   std::uint32_t weight = 100; // capacity; 0 takes no partitions
   bool reserved = false;      // for partitions that want one of its labels
+  std::uint32_t release = 0;  // of its program
 };
 
 struct cluster_options {
@@ -214,6 +215,8 @@ public:
   void crash(std::size_t node);
   /// Starts a node that does not run, with the disk that it had.
   void start(std::size_t node);
+  /// The node has this release number from its next start on.
+  void set_release(std::size_t node, std::uint32_t release);
   /// RUNS until the node has ended as `node::stop` does it.
   void stop(std::size_t node, node::stop_kind how = node::stop_kind::drain);
   /// As a signal: the node stops while the cluster runs, beside others or under

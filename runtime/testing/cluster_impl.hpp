@@ -99,6 +99,7 @@ public:
   void handled(std::size_t node, partition_endpoint& actor) override;
 
   cluster_options options_;
+  std::string cluster_id_ = "testing-cluster.";
   timeline time_;
   memory_network net_;
   coordinator::strategies strategies_;

@@ -20,8 +20,6 @@ std::string uuid_of(std::size_t index) {
   return text;
 }
 
-const std::string cluster_id = "testing-cluster.";
-
 std::vector<std::string> sorted(std::vector<std::string> x) {
   std::sort(x.begin(), x.end());
   return x;
@@ -65,7 +63,7 @@ cluster::impl::impl(std::size_t nodes, cluster_options options)
     machines_.push_back(std::move(m));
   }
   proto::MapSnapshot first;
-  shard_map::found(cluster_id, founders, meta.index).save(first);
+  shard_map::found(cluster_id_, founders, meta.index).save(first);
   for (auto& m : machines_)
     m->disk.found(meta, first.SerializeAsString());
   for (std::size_t i = 0; i < nodes; ++i)
@@ -123,11 +121,12 @@ void cluster::impl::start(std::size_t node) {
   what.node.labels = m.traits.labels;
   what.node.reserved = m.traits.reserved;
   what.node.weight = m.traits.weight;
+  what.node.release = m.traits.release;
   what.node.version = version();
   what.node.settings = options_.settings;
   what.node.strategies = strategies_;
   what.uuid = m.uuid;
-  what.cluster = cluster_id;
+  what.cluster = cluster_id_;
   for (auto& other : machines_)
     if (!other->left)
       what.first_peers.push_back(other->id);

@@ -87,7 +87,7 @@ class Catalog(ClusterCase):
         self.ctl("backup", "create", "saved")
         self.destroy()
         self.found(1, articles=4)
-        self.assertIn("--rebuild copy", self.ctl("backup", "restore", "saved"))
+        self.assertIn("mirror copy", self.ctl("backup", "restore", "saved"))
         self.assertEqual(len(self.keys("find", "article", "by_owner")), 12)
         self.eventually(lambda: "does not declare" in self.health())
         self.ctl("views", "article", "--drop", "copy", "--wait")

@@ -187,7 +187,7 @@ mutant(mirror_starts_over_with_each_batch sim_entity cluster/entity/views/mark_s
 mutant(mirror_sweeps_without_end sim_entity cluster/entity/views/mark_sweep.cpp
   "!next_.empty() && until_.empty()" "false" "*new keys that ascend*")
 mutant(mirror_has_two_batches sim_entity cluster/entity/views/mirror_run.cpp
-  "data_.window().entries().contains(number_)" "false" ${views})
+  "if (data_.window().entries().contains(number_))" "if (false)" ${views})
 # INV-VIEW-6
 mutant(mirror_forgets_its_version sim_entity cluster/entity/views/mirror_run.cpp
   "mirror_.stored.set_version(version);" "" ${views})
@@ -202,6 +202,12 @@ mutant(mirror_forgets_unknown_fields sim_operator cluster/entity/views/mirror_se
 # INV-VIEW-10
 mutant(mirror_erases_before_all_have_sent sim_operator cluster/entity/caller/view_watch.cpp
   "mirror.reloaded() == partitions" "mirror.reloading() > 0" "*erases only obsolete rows*")
+# INV-VIEW-12
+mutant(mirror_ignores_a_lost_partition sim_operator cluster/entity/views/mirror_guards.cpp
+  "guard.rewound_at() == rewound_at" "true" "*starts empty erases its rows*")
+# INV-VIEW-13
+mutant(rehearsal_takes_the_destination sim_operator cluster/entity/views/mirror_guards.cpp
+  "*restored != restored_for_good" "false" "*only a restore without held work*")
 # INV-VIEW-11
 mutant(missing_view_is_not_reported sim_operator cluster/entity/caller/view_watch.cpp
   "lacking == 0 ||" "true ||" "*some partitions lack*")
@@ -259,6 +265,9 @@ mutant(decision_is_not_stored sim_entity cluster/entity/transactions/operator_de
 # INV-ENTITY-18
 mutant(entities_obey_small_frames actor_entity actors/plane/remote_streams.cpp
   "!here.region.has_entities()" "true" "limits: the largest transaction*")
+# INV-TX-12
+mutant(abort_overrules_a_commit sim_entity cluster/entity/transactions/operator_decisions.cpp
+  "data_.commits().has(end.id)" "false" "*aborts one that has committed*")
 # INV-JOB-1
 set(jobs "jobs: each call takes effect once*")
 mutant(replay_repeats_open_calls sim_entity cluster/entity/jobs/job_runner.cpp
@@ -275,7 +284,14 @@ mutant(call_sets_out_for_a_stopped_partition sim_entity cluster/entity/jobs/call
   "state == receiver_state::stopped ||" "" "*after a pause or drop*")
 # INV-JOB-4
 mutant(replay_ignores_open_calls sim_entity cluster/entity/jobs/job_runner.cpp
-  "!is_asked(call.id, call.to)" "false" "*a replay that differs*")
+  "differs(check.sent(call.id, call.to, call.origin))" "false" "*a replay that differs*")
 # INV-JOB-5
 mutant(waiting_job_keeps_its_run sim_entity cluster/entity/jobs/run_cache.hpp
   " || next_expiry() <= now" " || now < time{}" cluster/entity/jobs/job_runner.cpp "*waiting ones take no memory*")
+# INV-JOB-6
+mutant(replay_ignores_payloads sim_entity cluster/entity/jobs/replay_check.cpp
+  "origin.executable == 0 ||" "true ||" "*after any small edit*")
+mutant(replay_ignores_the_awaited_call sim_entity cluster/entity/jobs/replay_check.cpp
+  "return next_call();" "return std::nullopt;" "*the call that one waits for*")
+mutant(replay_ignores_begun_effects sim_entity cluster/entity/jobs/call_sender.cpp
+  "data_.has(capability::begun_requests)" "false" "*after any small edit*")

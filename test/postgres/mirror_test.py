@@ -139,21 +139,114 @@ class Mirror(MirrorCase):
         self.ctl("resume", "row", partition)
         self.eventually(lambda: "k30x" in self.rows())
 
-    def test_one_command_repairs_the_table_after_a_restore(self) -> None:
+    def test_a_restored_cluster_repairs_its_table(self) -> None:
         self.found(3, postgres=self.where)
         self.await_text("saved")
         self.ctl("backup", "create", "backup")
         self.load([*KEYS, *(f"later{n}" for n in range(12000))], text="lost")
         self.eventually(lambda: len(self.rows()) == len(KEYS) + 12000)
-        self.assertIn("--rebuild copy", self.restore("backup", 3, postgres=self.where))
-        self.eventually(lambda: "is stale" in self.health())
-        rebuild = self.spawn_ctl(
-            "rebuild", "views", "row", "--rebuild", "copy", "--wait")
+        self.assertIn("takes it over", self.restore("backup", 3, postgres=self.where))
+        wait = self.spawn_ctl("wait", "views", "row", "--wait")
         self.eventually(lambda: self.assertLessEqual(set(KEYS), set(self.rows()))
-                        or rebuild.poll() is not None)
-        self.assertEqual(rebuild.returncode, 0)
+                        or wait.poll() is not None)
+        self.assertEqual(wait.returncode, 0)
         self.assertEqual(self.rows(), dict.fromkeys(KEYS, {"text": "saved"}))
         self.await_health()
+
+    def check_keeps_out(self) -> None:
+        """The running cluster changes nothing until it is told to take over."""
+        before = self.rows()
+        self.put("k1", text="other")
+        self.ctl("views", "row", "--rebuild", "copy")
+        self.eventually(lambda: "belongs to another mirror" in self.health())
+        self.assertEqual(self.rows(), before)
+        self.ctl("views", "row", "--rebuild", "copy", "--take-over", "--wait")
+        self.assertEqual(self.rows()["k1"], {"text": "other"})
+        self.assertNotIn("later", self.rows())
+        self.await_health()
+
+    def test_a_rehearsal_leaves_the_table_alone(self) -> None:
+        self.found(1, postgres=self.where)
+        self.await_text("saved")
+        self.ctl("backup", "create", "backup")
+        self.put("later", text="kept")
+        self.eventually(lambda: "later" in self.rows())
+        self.assertIn("--take-over",
+                      self.restore("backup", 1, "--hold", postgres=self.where))
+        self.ctl("pending", "row", "--resume")
+        self.check_keeps_out()
+
+    def test_another_cluster_leaves_the_table_alone(self) -> None:
+        for has_owner_row in True, False:
+            self.sql("DROP TABLE IF EXISTS copy")
+            self.found(1, postgres=self.where)
+            self.load(["k1", "later"], text="first")
+            self.eventually(lambda: len(self.rows()) == 2)
+            self.destroy()
+            if not has_owner_row:
+                self.sql("DELETE FROM copy WHERE state IS NULL")
+            self.found(1, postgres=self.where)
+            self.check_keeps_out()
+            self.destroy()
+
+    def test_a_table_must_take_the_row_of_its_owner(self) -> None:
+        self.sql("CREATE TABLE copy (key text PRIMARY KEY CHECK (key LIKE 'k%'), "
+                 "version bigint NOT NULL, state jsonb)")
+        self.found(1, postgres=self.where)
+        self.put("k1", text="a")
+        self.eventually(lambda: "names its owner" in self.ctl("views", "row"))
+        self.ctl("views", "row", "--rebuild", "copy", "--take-over", "--wait")
+        self.await_text("without an owner")
+
+    def test_an_idle_mirror_refills_its_table(self) -> None:
+        self.found(3, postgres=self.where)
+        self.await_text("kept")
+        for loss in "DROP TABLE copy", "TRUNCATE copy":
+            self.sql(loss)
+            self.eventually(lambda: "is stale" in self.health())
+            self.eventually(lambda: len(self.rows()) == len(KEYS))
+            self.await_health()
+
+    def test_it_repairs_a_failover_that_loses_commits(self) -> None:
+        standby = self.add_standby()
+        self.found(3, postgres=self.where)
+        self.await_text("old")
+        self.eventually(lambda: standby.ask(
+            "SELECT count(*) FROM pg_tables WHERE tablename = 'copy'", "postgres")
+            == ["1"] and standby.ask("SELECT count(state) FROM copy", "postgres")
+            == [str(len(KEYS))])
+        standby.stop()
+        self.ctl("entity", "row", "k0", "--erase")
+        self.put("k1", text="new")
+        self.eventually(lambda: "k0" not in self.rows()
+                        and self.rows()["k1"] == {"text": "new"})
+        expected = self.rows()
+        self.server.stop()
+        standby.serve()
+        self.promote(standby)
+        self.assertIn("k0", self.rows())
+        self.eventually(lambda: self.rows() == expected)
+        self.await_health()
+
+    def test_commits_that_wait_do_not_fill_the_server(self) -> None:
+        self.found(1, postgres=self.where, partitions=12)
+        self.await_text("before")
+        self.sql("ALTER SYSTEM SET synchronous_standby_names = absent")
+        self.sql("SELECT pg_reload_conf()")
+        seen: set[str] = set()
+
+        def has_tried_often() -> bool:
+            self.load(KEYS, text=str(len(seen)))
+            now = self.sql("SELECT pid FROM pg_stat_activity "
+                           "WHERE application_name = 'troupe'")
+            self.assertLessEqual(len(now), 7)
+            seen.update(now)
+            return len(seen) > 8
+
+        self.eventually(has_tried_often)
+        self.sql("ALTER SYSTEM RESET synchronous_standby_names")
+        self.sql("SELECT pg_reload_conf()")
+        self.await_text("after")
 
 
 if __name__ == "__main__":

@@ -54,8 +54,10 @@ public:
   // A key that was used for another request must fail before any call runs.
   void begin() {
     auto run = [this](const outcome& claim) {
-      if (depth_ == 0)
-        request_.avoids_undo = claim.type != undo_allowed_type;
+      if (depth_ == 0) {
+        request_.avoids_undo = !claim.type.starts_with(undo_allowed_type);
+        request_.release = release_in_claim(claim.type);
+      }
       if (environment_.steady_now() >= deadline_)
         return finish({errc::expired, {}, why_too_late(errc::expired)});
       auto running = as_user_code();
@@ -67,8 +69,9 @@ public:
     if (is_builtin(request_) || (request_.is_read_only && depth_ == 0))
       request_.idempotency_key.clear();
     if (depth_ > 0 || request_.idempotency_key.empty())
-      return run(
-          {.type = environment_.supports_undo() ? undo_allowed_type : ""});
+      return run({.type = environment_.supports_undo()
+                              ? claim_reply_type(environment_.cluster_release())
+                              : ""});
     send({.kind = item_kind::control,
           .region = request_.region,
           .key = request_.key,
@@ -90,6 +93,7 @@ public:
   std::chrono::nanoseconds deadline() const override { return deadline_; }
 
   wall_time now() const override { return environment_.wall_now(); }
+  std::uint32_t release() const override { return request_.release; }
   std::optional<std::chrono::milliseconds> time_left() const override {
     return time_limit{.deadline = deadline_}.left(environment_.steady_now());
   }
@@ -117,6 +121,7 @@ public:
           "all nodes, then run troupectl upgrade finish"};
     adopt(inner);
     inner.avoids_undo = request_.avoids_undo;
+    inner.release = request_.release;
     inner.permit = request_.permit;
     inner.chain = request_.chain;
     if (!is_builtin(request_) && !is_builtin(inner))

@@ -39,6 +39,8 @@ public:
   virtual bool supports_views() { return true; }
   /// All nodes know `map_level_undo`.
   virtual bool supports_undo() { return true; }
+  /// The lowest release number among the members.
+  virtual std::uint32_t cluster_release() { return 0; }
   /// No request can succeed any more, and `after` does not wait.
   virtual bool has_stopped() { return false; }
   /// As `host_environment::report_mistake`.

@@ -6,13 +6,18 @@ namespace troupe::entities {
 
 using namespace std::chrono_literals;
 
-// Rows may go only after every partition has sent its own. [INV-VIEW-10]
+// Rows may go only after every partition has sent its own. [INV-VIEW-10] So one
+// partition's loss makes all of them begin again. [INV-VIEW-12]
 static std::optional<proto::ViewCommand>
 next_step_of_reload(const proto::ViewStatus& mirror, std::uint32_t partitions) {
   proto::ViewCommand command;
   command.mutable_view()->set_name(mirror.name());
-  if (mirror.reloading() > 0 && mirror.erasure().is_done()
-      && mirror.erasure().through() >= mirror.reload_min()) {
+  bool may_rebuild = mirror.complete() + mirror.building() == partitions
+                     && mirror.undeclared() + mirror.awaiting_operator() == 0;
+  if (may_rebuild && mirror.unrepaired() > 0) {
+    command.set_action(command.ACTION_REBUILD);
+  } else if (mirror.reloading() > 0 && mirror.erasure().is_done()
+             && mirror.erasure().through() >= mirror.reload_min()) {
     command.set_action(command.ACTION_END_RELOAD);
     *command.mutable_erasure() = mirror.erasure();
   } else if (mirror.reloaded() == partitions
@@ -20,6 +25,9 @@ next_step_of_reload(const proto::ViewStatus& mirror, std::uint32_t partitions) {
     command.set_action(command.ACTION_ERASE_OBSOLETE);
     command.mutable_erasure()->set_below(mirror.reload_min());
     command.mutable_erasure()->set_through(mirror.reload_max());
+  } else if (may_rebuild && mirror.reloading() > 0
+             && mirror.reloading() < partitions) { // a command has missed some
+    command.set_action(command.ACTION_REBUILD);
   } else {
     return std::nullopt;
   }

@@ -23,9 +23,9 @@ struct missing_view {
 
 /// Compares the views of all partitions of one region, on a node that has some.
 /// The owner of the first partition that has a view reports where it is
-/// missing, and ends the reloads of a mirror.
+/// missing, and begins and ends the reloads of a mirror.
 ///
-/// Invariants: [INV-VIEW-10..11] in ../README.md.
+/// Invariants: [INV-VIEW-10..12] in ../README.md.
 class view_watch {
 public:
   using time = std::chrono::nanoseconds;

@@ -7,13 +7,16 @@ namespace troupe::entities {
 
 namespace {
 
-/// Counts or drops one page of the pending work that an operator has selected.
+/// Counts or changes one page of the pending work that an operator has
+/// selected.
 class pending_walk {
 public:
   pending_walk(host_parts& host, const proto::PendingCommand& command)
       : host_(host),
         filter_(command.filter()),
         drops_(command.action() == proto::PendingCommand::ACTION_DROP),
+        accepts_(command.action()
+                 == proto::PendingCommand::ACTION_ACCEPT_CHANGES),
         left_(16 * data_.limits.page_records) {}
 
   /// `from` is empty or the `next` of the previous page.
@@ -24,6 +27,7 @@ private:
   bool take(queue_kind kind, std::string_view key, const std::string& type,
             std::size_t bytes, wall_time since, bool is_job = false);
   void take_job(queue& in, const queue_item& item);
+  void spare_undo(const queue& inbox, const queue_item& undo);
   void spend(std::size_t bytes);
   void walk_window();
   void walk_queues(std::string id, item_position at);
@@ -35,7 +39,8 @@ private:
   store& data_ = host_.data;
   const proto::PendingFilter& filter_;
   const bool drops_;
-  std::size_t left_; // records; large ones count several times
+  const bool accepts_; // it only concerns jobs
+  std::size_t left_;   // records; large ones count several times
   proto::EntityPage page_;
 };
 
@@ -52,13 +57,13 @@ proto::EntityPage pending_walk::run(std::string_view from) {
   char section = in_queues;
   std::string key;
   item_position at;
-  if (from.empty())
+  if (from.empty() && !accepts_)
     walk_window();
-  else if (!take_fields(from, section, key, at.at, at.number))
+  if (!from.empty() && !take_fields(from, section, key, at.at, at.number))
     return {};
   if (section == in_queues && filter_.kind() != proto::PENDING_KIND_TIMERS)
     walk_queues(std::exchange(key, {}), at);
-  if (page_.next().empty() && selects(filter_, queue_kind::timers))
+  if (page_.next().empty() && !accepts_ && selects(filter_, queue_kind::timers))
     walk_timers(key);
   return std::move(page_);
 }
@@ -91,6 +96,8 @@ void pending_walk::take_job(queue& in, const queue_item& item) {
   spend(item.bytes
         + drops_ * 2048
               * (job.open + std::min(job.finished, data_.limits.page_records)));
+  if (accepts_ && !host_.jobs.accept_changes(job))
+    return;
   auto group =
       pending_group(in.id.kind, 1, item.bytes, context_.now.wall - item.since);
   group.set_type(job.type);
@@ -101,9 +108,21 @@ void pending_walk::take_job(queue& in, const queue_item& item) {
   add_group(report, group);
   if (drops_)
     host_.jobs.drop(in, item);
-  else if (report.jobs_size() < reported_jobs_max)
+  else if (!accepts_ && report.jobs_size() < reported_jobs_max)
     add_job(report,
             describe_job(context_, host_.job_calls, job, reported_job_bytes));
+}
+
+// Without its undo, a step of an aborted transaction would stay in effect.
+void pending_walk::spare_undo(const queue& inbox, const queue_item& undo) {
+  spend(undo.bytes);
+  if (!selects(filter_, inbox.id.kind, inbox.id.key, undo.type))
+    return;
+  auto group = pending_group(inbox.id.kind, !drops_, drops_ ? 0 : undo.bytes,
+                             context_.now.wall - undo.since);
+  group.set_type(undo.type);
+  group.set_spared_undos(1);
+  add_group(*page_.mutable_pending(), group);
 }
 
 void pending_walk::walk_window() {
@@ -130,7 +149,8 @@ bool pending_walk::walk_items(queue& in, item_position& at) {
     return true;
   auto& queues = data_.queues();
   bool has_jobs = in.id.to.kind == target_kind::job;
-  if (has_jobs && !selects(filter_, in.id.kind, in.id.key, in.id.to.name))
+  if (has_jobs ? !selects(filter_, in.id.kind, in.id.key, in.id.to.name)
+               : accepts_)
     return true;
   if (has_jobs && drops_) // a job may have moved to the front since
     at = {};
@@ -142,9 +162,12 @@ bool pending_walk::walk_items(queue& in, item_position& at) {
       if (has_jobs && left_ == 0)
         break;
       at = item.position.next();
+      bool is_spared = item.is_undo && filter_.type().empty();
       if (has_jobs)
         take_job(in, item);
-      if (has_jobs
+      else if (is_spared)
+        spare_undo(in, item);
+      if (has_jobs || is_spared
           || !take(in.id.kind, in.id.key, in.id.to.shown_type(item.type),
                    item.bytes, item.since, item.type == job_type))
         continue;
@@ -214,8 +237,8 @@ control_reply change_pending(host_parts& host, const batch_item& call) {
     return {errc::key_too_long, "the key or type is longer than 1 KiB"};
   if (request->modulus() < host.splits.modulus()) { // [INV-SPLIT-7]
     page.set_is_split(true);
-  } else if (action == command::ACTION_COUNT
-             || action == command::ACTION_DROP) {
+  } else if (action == command::ACTION_COUNT || action == command::ACTION_DROP
+             || action == command::ACTION_ACCEPT_CHANGES) {
     page = pending_walk{host, request->pending()}.run(request->from());
   } else if (action == command::ACTION_PAUSE
              || action == command::ACTION_RESUME) {

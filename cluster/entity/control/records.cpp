@@ -43,7 +43,7 @@ control_reply import_record(host_parts& host, const batch_item& call) {
 control_reply claim_key(host_parts& host, const batch_item&) {
   control_reply reply;
   if (host.data.has(capability::undo))
-    reply.type = undo_allowed_type;
+    reply.type = claim_reply_type(host.context.release);
   return reply;
 }
 

@@ -59,6 +59,10 @@ control_reply retry_or_skip(host_parts& host, const batch_item& call) {
              : skip_effect(host, call.key, request->skip_id());
 }
 
+control_reply has_committed(host_parts& host, const batch_item& call) {
+  return {errc::none, host.data.commits().has(call.payload) ? "yes" : ""};
+}
+
 control_reply resolve_hold(host_parts& host, const batch_item& call) {
   auto request = request_of<proto::ResolveHold>(call);
   if (!request)
@@ -72,6 +76,11 @@ control_reply resolve_hold(host_parts& host, const batch_item& call) {
     return {errc::conflict,
             "the opposite was decided before, and may be taking effect"};
   proto::DecisionStored reply;
+  if (request->is_trial() && host.data.has(capability::commit_history)) {
+    reply.mutable_last_region()->assign(step.plan.steps.back().region);
+    reply.mutable_last_key()->assign(step.plan.steps.back().key);
+    return reply;
+  }
   if (!host.decisions.decide(step, what))
     reply.set_obstacle(host.steps.check_later_steps(step.plan).detail);
   return reply;

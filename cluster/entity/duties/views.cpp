@@ -3,17 +3,16 @@
 
 namespace troupe::entities {
 
-static duty awaited(duty one) {
-  one.is_idle = [wait = one.time_to_work] { return wait() == duty::never; };
+duty build_views(host_parts& host) {
+  auto one = duty_of(host.views);
+  one.is_idle = [&] { return host.views.time_to_work() == duty::never; };
   return one;
 }
 
-duty build_views(host_parts& host) {
-  return awaited(duty_of(host.views));
-}
-
 duty send_to_mirrors(host_parts& host) {
-  return awaited(duty_of(host.mirrors));
+  auto one = duty_of(host.mirrors);
+  one.is_idle = [&] { return host.mirrors.is_idle(); };
+  return one;
 }
 
 } // namespace troupe::entities

@@ -31,6 +31,7 @@ turn& executor::begin(std::string_view key) {
   context_.budget.check_size();
   current_.earliest_firing = current_.now = context_.now.wall;
   current_.time_left = context_.time_left;
+  current_.release = context_.release;
   current_.begin(key);
   firing_.clear();
   return current_;

@@ -18,7 +18,8 @@ struct host_context {
 
   // Of the current step.
   moment now{};
-  uptime clock{}; // of the queues; no jump of the time affects it
+  uptime clock{};            // of the queues; no jump of the time affects it
+  std::uint32_t release = 0; // the cluster's
   step_budget budget{data, environment};
   std::optional<std::chrono::milliseconds> time_left{}; // of the current call
 

@@ -46,6 +46,19 @@ public:
   virtual write_access writability() { return write_access::open; }
   /// The newest format that all nodes know.
   virtual partition_format newest_format() = 0;
+  /// The lowest release number among the members.
+  virtual std::uint32_t cluster_release() { return 0; }
+  /// Differs if the program's code or release number differs. It is never 0.
+  virtual std::uint32_t executable() { return 1; }
+  /// The same bytes for all encodings of a message.
+  virtual std::string canonical(std::string_view /*type*/,
+                                std::string_view bytes) {
+    return std::string{bytes};
+  }
+  /// A restore or a recovery changes it.
+  virtual std::string_view cluster_id() { return {}; }
+  /// Changes whenever a partition of the region loses data.
+  virtual std::uint64_t rewound_at() { return 0; }
   /// A monotonic clock that also advances within a step.
   virtual std::chrono::nanoseconds read_clock() { return {}; }
   /// The host should let other actors run.

@@ -6,7 +6,8 @@
 
 namespace troupe::entities {
 
-void inbox_runner::deliver(const batch_item& message, bool others_wait) {
+void inbox_runner::deliver(const batch_item& message, bool others_wait,
+                           bool is_undo) {
   TROUPE_ASSERT(!bypasses_inbox(message.type),
                 "[INV-TX-5] a message of a transaction enters an inbox");
   auto& budget = context_.budget;
@@ -31,10 +32,10 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait) {
     inbox->wait_in(line_name(is_bulk ? line_kind::bulk : line_kind::ready),
                    context_.clock);
   add(std::move(*inbox),
-      {std::string{message.type},
-       std::string{message.payload},
-       {},
-       trace_context::unpack(message.trace)},
+      {.type = std::string{message.type},
+       .payload = std::string{message.payload},
+       .trace = trace_context::unpack(message.trace),
+       .is_undo = is_undo && data_.has(capability::undo_marks)},
       result);
 }
 

@@ -17,7 +17,8 @@ public:
         limiter_(limiter) {}
 
   /// Runs or queues a message. `others_wait` for it in its channel.
-  void deliver(const batch_item& message, bool others_wait);
+  void deliver(const batch_item& message, bool others_wait,
+               bool is_undo = false);
   /// Adds an item that has not run, or has run with this result.
   void add(queue inbox, queue_item item, const executor::verdict& result = {});
   /// Runs the first messages, up to a slow one.

@@ -79,7 +79,8 @@ void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
     if (entry.to.kind == target_kind::job) {
       auto& to = queue_of(entry);
       // Further ones take turns with other keys. [INV-ENTITY-14]
-      data_.jobs().add(to, to_item(std::move(entry)), ++jobs <= 16);
+      data_.jobs().add(to, to_item(std::move(entry)), context_.release,
+                       ++jobs <= 16);
       continue;
     }
     bool is_effect = entry.to.kind == target_kind::effect;

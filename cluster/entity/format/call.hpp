@@ -68,6 +68,8 @@ public:
   virtual const std::string& key() const = 0;
   virtual const trace_context& trace() const = 0;
   virtual wall_time now() const = 0;
+  /// The cluster's release number at the procedure's first start.
+  virtual std::uint32_t release() const = 0;
   virtual std::optional<std::chrono::milliseconds> time_left() const {
     return std::nullopt;
   }

@@ -26,6 +26,9 @@ inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
 inline constexpr std::string_view change_pending_type = "troupe.ChangePending";
 inline constexpr std::string_view resolve_hold_type =
     "troupe.proto.ResolveHold";
+/// Takes the id of a transaction. The reply is empty unless the partition
+/// remembers its commit.
+inline constexpr std::string_view has_committed_type = "troupe.HasCommitted";
 inline constexpr std::string_view read_map_type = "troupe.proto.ReadMap";
 /// These two take a ViewCommand.
 inline constexpr std::string_view read_views_type = "troupe.ReadViews";
@@ -46,6 +49,9 @@ inline constexpr std::string_view release_type = "troupe.ReleaseReplies";
 /// ends the procedure.
 void await_layout(node_port& port,
                   const std::function<void(key_layout)>& proceed);
+
+/// Takes a ResolveHold. It refuses to abort a transaction that has committed.
+procedure_function start_decision;
 
 /// Takes a ViewCommand, and yields the ViewReport of the whole region.
 procedure_function start_view_command;

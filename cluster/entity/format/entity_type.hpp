@@ -126,7 +126,8 @@ public:
   wall_time now;
   trace_context trace; // its messages and effects inherit it
   std::optional<std::chrono::milliseconds> time_left;
-  std::string_view state; // before the handler
+  std::uint32_t release = 0; // the cluster's
+  std::string_view state;    // before the handler
   bool edited = false;
   std::string new_state; // if `edited`
   std::string reply;     // or the text of the error

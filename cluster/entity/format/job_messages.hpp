@@ -100,6 +100,9 @@ struct node_request {
   std::string job;
   std::string job_type; // by which an operator pauses it
   call_id id{};
+  // Its `call_origin`.
+  std::uint32_t executable = 0;
+  std::uint32_t payload_hash = 0;
 };
 
 } // namespace troupe::entities

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -16,7 +18,54 @@ inline bool is_mirror_type(std::string_view type) {
   return type.starts_with(mirror_type({}));
 }
 
-/// The payload is the version, followed by rows. It is never stored.
+/// By destination, what a mirror's function needs to recognize that the latest
+/// batch is still there. An empty one proves nothing.
+struct mirror_checkpoints {
+  std::map<std::string, std::string, std::less<>> all;
+
+  static mirror_checkpoints from(std::string_view text) {
+    mirror_checkpoints out;
+    for (std::string name; take_fields(text, name);)
+      read_fields(text, out.all[name]);
+    return out;
+  }
+  std::string text() const {
+    std::string out;
+    for (auto& [name, value] : all)
+      put_fields(out, name, value);
+    return out;
+  }
+  bool has_any() const {
+    return std::ranges::any_of(all,
+                               [](auto& one) { return !one.second.empty(); });
+  }
+  /// The destinations stay known.
+  mirror_checkpoints& reset() {
+    for (auto& [name, value] : all)
+      value.clear();
+    return *this;
+  }
+};
+
+/// Begins each payload, which is never stored. Rows follow, or else the rest of
+/// an erasure. A batch without rows only checks the destination.
+struct mirror_header {
+  std::uint64_t version = 0; // 0: an erasure
+  std::string_view owner{};  // empty: the mirror has no guard yet
+  std::string_view lineage{};
+  std::uint8_t claim = 0; // a MirrorGuard.Claim
+  std::string_view checkpoints{};
+
+  std::string text() const {
+    return joined_fields(version, owner, lineage, claim, checkpoints);
+  }
+  static mirror_header take(std::string_view& in) {
+    mirror_header x;
+    read_fields(in, x.version, x.owner, x.lineage, x.claim, x.checkpoints);
+    return x;
+  }
+};
+
 struct mirror_row {
   std::string_view key;
   bool is_stored = false;
@@ -28,19 +77,15 @@ struct mirror_row {
   }
 };
 
-/// Instead of a version and rows: zero, the version below which all rows are
-/// obsolete, and the cursor of the previous result.
-inline std::string erasure_payload(std::uint64_t below,
-                                   std::string_view cursor) {
-  return joined_fields(0, below, cursor);
-}
-
 /// The result of a mirror's effect is one of these letters and a detail.
 enum class mirror_result : char {
   stored = 's',  // the keys whose states have unknown fields, as fields
   refused = 'r', // the error
   erased = 'e',  // the next cursor; empty at the end
   cannot_erase = 'c',
+  behind = 'b',      // the destination has lost acknowledged rows
+  taken = 't',       // it belongs to another mirror; the error
+  checkpoints = 'p', // the new ones as a field, and then one of the others
 };
 
 inline std::string result_text(mirror_result kind,

@@ -12,8 +12,9 @@ namespace troupe::entities {
 enum class partition_format : std::uint8_t {
   level_14 = 14,
   level_15, // released with version 0.2
-  level_16,
-  newest = level_16,
+  level_16, // released with version 0.3
+  level_17,
+  newest = level_17,
 };
 
 constexpr partition_format newest_format_at(std::uint32_t map_level) {
@@ -59,6 +60,15 @@ inline constexpr auto undo = level_16;
 inline constexpr auto mirror_repairs = level_16;
 /// A page of an export may end within the timers of one entity.
 inline constexpr auto timer_pages = level_16;
+
+inline constexpr auto level_17 = partition_format::level_17;
+
+/// A journal has the effects, queries and asks that have begun.
+inline constexpr auto begun_requests = level_17;
+/// A message in an inbox says that it is an undo.
+inline constexpr auto undo_marks = level_17;
+/// A partition remembers its latest committed transactions.
+inline constexpr auto commit_history = level_17;
 
 } // namespace capability
 } // namespace troupe::entities

@@ -15,6 +15,7 @@ add_matching(google::protobuf::RepeatedPtrField<proto::PendingGroup>& all,
       sum.set_count(sum.count() + part.count());
       sum.set_not_due(sum.not_due() + part.not_due());
       sum.set_jobs(sum.jobs() + part.jobs());
+      sum.set_spared_undos(sum.spared_undos() + part.spared_undos());
       sum.set_unjournalled_jobs(sum.unjournalled_jobs()
                                 + part.unjournalled_jobs());
       sum.set_calls_in_transit(sum.calls_in_transit()
@@ -91,6 +92,8 @@ static void add_mirror_status(proto::ViewStatus& sum,
       *sum.add_refused_rows() = row;
   sum.set_skipped(sum.skipped() + one.skipped());
   sum.set_stale(sum.stale() + one.stale());
+  sum.set_unrepaired(sum.unrepaired() + one.unrepaired());
+  sum.set_awaiting_operator(sum.awaiting_operator() + one.awaiting_operator());
   if (one.reloading() > 0
       && (sum.reloading() == 0 || one.reload_min() < sum.reload_min()))
     sum.set_reload_min(one.reload_min());

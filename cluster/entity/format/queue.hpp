@@ -62,6 +62,7 @@ struct queue_item {
   item_position position{};
   std::uint64_t bytes = 0; // its share of the backlog
   std::string firing{};    // of a timer
+  bool is_undo = false;    // of a transaction's step
 };
 
 /// Each queue stands in one line, which says what it waits for. A line's name

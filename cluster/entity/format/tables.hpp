@@ -25,7 +25,8 @@
   ROW(views, 'V', suffix, level_15)                                            \
   ROW(holds, 'G', entity, level_15)                                            \
   ROW(journals, 'J', field, level_16)                                          \
-  ROW(receipts, 'D', field, level_16)
+  ROW(receipts, 'D', field, level_16)                                          \
+  ROW(commits, 'F', no_entity, level_17)
 
 namespace troupe::entities {
 

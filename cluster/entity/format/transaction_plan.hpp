@@ -1,5 +1,6 @@
 #pragma once
 
+#include <charconv>
 #include <map>
 #include <string>
 #include <string_view>
@@ -26,9 +27,22 @@ inline constexpr std::string_view finish_type = "troupe/finish";
 /// To the next entity, with the sender and an operator's `transaction_end`.
 inline constexpr std::string_view resolve_type = "troupe/resolve";
 
-/// The type of the reply to a `claim_type` call from map level 16 on. It is
-/// recorded, so each repetition of the procedure chooses the same plans.
+/// The type of the reply to a `claim_type` call from map level 16 on. A slash
+/// and the cluster's release number follow, unless that is 0. It is recorded,
+/// so each repetition of the procedure chooses the same plans and calls.
 inline constexpr std::string_view undo_allowed_type = "troupe/undo-allowed";
+
+inline std::string claim_reply_type(std::uint32_t release) {
+  return std::string{undo_allowed_type}
+         + (release > 0 ? '/' + std::to_string(release) : "");
+}
+
+inline std::uint32_t release_in_claim(std::string_view reply_type) {
+  auto digits = reply_type.substr(reply_type.rfind('/') + 1);
+  std::uint32_t release = 0;
+  std::from_chars(digits.begin(), digits.end(), release);
+  return release;
+}
 
 inline bool starts_transaction(std::string_view type) {
   return type == atomic_type || type == saga_type;

@@ -36,6 +36,8 @@ inline bool has_crashed(std::optional<std::string_view> error) {
 
 /// The record of `table::meta` that a restore adds to each partition.
 inline constexpr std::string_view restored_key = "views/restored";
+/// Its value, unless the restore holds work and so may be a rehearsal.
+inline constexpr std::string_view restored_for_good = "for good";
 
 inline void append_entity(std::string& to, std::string_view entity) {
   to += entity;

@@ -24,6 +24,7 @@ static std::vector<control_call> list_control_calls() {
   CALL(change_pending_type, changes_partition, change_pending);
   CALL(retry_type, changes_partition, retry_or_skip);
   CALL(resolve_hold_type, changes_partition, resolve_hold);
+  CALL(has_committed_type, reads, has_committed);
   CALL(read_views_type, reads, read_views);
   CALL(change_views_type, changes_partition, change_views);
   CALL(change_mirror_type, changes_partition, change_views);

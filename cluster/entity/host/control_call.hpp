@@ -15,7 +15,7 @@ struct control_reply {
 
   errc code = errc::none;
   std::string bytes;
-  std::string_view type; // has static storage
+  std::string type;
 };
 
 /// A newer release may also give a known type a new meaning.

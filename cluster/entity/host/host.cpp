@@ -112,6 +112,7 @@ void host::begin_step(moment now) {
   data_.contention().now = now.steady;
   data_.views().now = now.wall;
   data_.jobs().clock = context_.clock;
+  context_.release = context_.environment.cluster_release();
   if (takes_results())
     parts_.views.adopt();
 }
@@ -372,7 +373,8 @@ outcome host::run(const batch_item& item, const method* to) {
     return parts_.handlers.call(item, to);
   auto* control = control_call::of(item);
   auto reply = control ? control->run(parts_, item) : unknown_command;
-  return {reply.code, reply.type, control_reply_ = std::move(reply.bytes)};
+  return {reply.code, control_type_ = std::move(reply.type),
+          control_reply_ = std::move(reply.bytes)};
 }
 
 outcome host::run_single(std::string_view key, std::string_view type,

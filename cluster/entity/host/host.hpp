@@ -132,6 +132,7 @@ private:
   std::string_view source_;
   sequence source_cursor_;
   std::string control_reply_;
+  std::string control_type_;
 };
 
 } // namespace troupe::entities

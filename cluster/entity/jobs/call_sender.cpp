@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/jobs/call_sender.hpp>
 
+#include <troupe/cluster/entity/jobs/replay_check.hpp>
 #include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::entities {
@@ -78,10 +79,8 @@ auto call_sender::send(job_state& job, call_id id, const call& request,
           check_room(outbox_.destination_of(request.region, request.key),
                      job.name.key, turn))
     return found;
-  open_call sent{
-      id,
-      ++job.last_attempt,
-      {std::string{request.region}, request.key, std::string{request.type}}};
+  open_call sent{id, ++job.last_attempt, name_of_call(request),
+                 origin_of(context_.environment, request)};
   data_.jobs().add_open(job, sent); // [INV-JOB-1]
   post(job, sent,
        {.kind = request.kind, .type = request.type, .payload = request.payload},
@@ -103,8 +102,8 @@ auto call_sender::probe(const job_state& job, const open_call& call,
 
 // -- requests to the node -----------------------------------------------------
 
-auto call_sender::send_to_node(const job_state& job, call_id id,
-                               const call& request, const destination* turn)
+auto call_sender::send_to_node(job_state& job, call_id id, const call& request,
+                               const destination* turn)
     -> std::optional<obstacle> {
   auto awaited = std::make_shared<node_request>(
       node_request{request, nullptr, !request.done, job.name.id, job.type, id});
@@ -135,6 +134,11 @@ auto call_sender::send_to_node(const job_state& job, call_id id,
   }
   if (found || (found = check_room(to, job.name.key, turn)))
     return found;
+  auto origin = origin_of(context_.environment, request);
+  awaited->executable = origin.executable;
+  awaited->payload_hash = origin.payload;
+  if (data_.has(capability::begun_requests)) // [INV-JOB-6]
+    data_.jobs().put_begun(job, {id, name_of_call(request), origin});
   requests_[job.name][id] = outbox_.enqueue(
       {.to = std::move(to),
        .key = request.key,

@@ -11,7 +11,7 @@ namespace troupe::entities {
 /// recall them. So a call enters only if it can leave at once.
 ///
 /// A call to an entity becomes a message, and an open call of the journal. Any
-/// other becomes a `node_request`, which is not stored.
+/// other becomes a `node_request`, whose payload is not stored.
 ///
 /// Invariants: [INV-JOB-1], [INV-JOB-3] in ../README.md.
 class call_sender {
@@ -71,7 +71,7 @@ private:
   }
   void post(const job_state& job, const open_call& call, batch_item item,
             const trace_context& trace);
-  std::optional<obstacle> send_to_node(const job_state& job, call_id id,
+  std::optional<obstacle> send_to_node(job_state& job, call_id id,
                                        const call& request,
                                        const destination* turn);
 

@@ -26,6 +26,7 @@ public:
   const std::string& key() const override { return request_.key; }
   const trace_context& trace() const override { return request_.trace; }
   wall_time now() const override { return run_.now_; }
+  std::uint32_t release() const override { return run_.release_; }
 
   errc start(call&& inner) override {
     adopt(inner);
@@ -126,7 +127,10 @@ private:
 
 job_run::job_run(host_environment& environment, call&& request,
                  wall_time started, std::uint64_t finished)
-    : environment_(environment), replayed_(finished), now_(started) {
+    : environment_(environment),
+      replayed_(finished),
+      release_(request.release),
+      now_(started) {
   auto root = std::make_shared<frame>(
       *this, nullptr, call{.region = request.region}, call_id{});
   request.done = [&root = *root](const outcome& result) {

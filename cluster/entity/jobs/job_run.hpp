@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <map>
@@ -29,8 +30,8 @@ public:
     bool is_hopeless = false;
   };
 
-  /// Runs `request` up to its first wait. An earlier run may have seen all but
-  /// the last of the `finished` calls.
+  /// Runs `request`, which has the job's release, up to its first wait. An
+  /// earlier run may have seen all but the last of the `finished` calls.
   job_run(host_environment& environment, call&& request, wall_time started,
           std::uint64_t finished);
   job_run(const job_run&) = delete;
@@ -41,6 +42,12 @@ public:
   void feed(const finished_job_call& finished);
   std::uint64_t fed() const { return fed_; }
   bool has_asked(call_id id) const { return asked_.contains(id); }
+
+  /// Whether this holds for some call that it has asked for.
+  bool has_asked(std::predicate<const call&> auto test) const {
+    return std::ranges::any_of(
+        asked_, [&](auto& one) { return test(one.second.request); });
+  }
 
   /// The earliest call that is not marked as sent.
   std::optional<call_id> next_unsent() const;
@@ -72,6 +79,7 @@ private:
 
   host_environment& environment_;
   const std::uint64_t replayed_;
+  const std::uint32_t release_;
   wall_time now_;
   std::uint64_t fed_ = 0;
   std::uint64_t last_order_ = 0;

@@ -2,21 +2,12 @@
 
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/entity_list.hpp>
+#include <troupe/cluster/entity/jobs/replay_check.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {
 
 namespace {
-
-call_name name_of_call(const call& request) {
-  return {std::string{request.region}, request.key, std::string{request.type}};
-}
-
-// It omits the key, which is data of another region.
-std::string text_of(const call_name& call) {
-  return (starts_transaction(call.type) ? "a transaction" : call.type) + " to '"
-         + call.region + "'";
-}
 
 // The entities in the result of a find or scan.
 std::string quoted_by(const call& request, const outcome& result) {
@@ -233,6 +224,7 @@ job_run* job_runner::start_run(job_state& job) {
                              .type = to->request_type,
                              .payload = std::move(*request.mutable_request()),
                              .procedure = to->procedure,
+                             .release = job.release,
                              .trace = item.trace},
                         item.since, job.finished));
 }
@@ -240,20 +232,16 @@ job_run* job_runner::start_run(job_state& job) {
 // Returns false if the run is of no further use. It stops early if the step has
 // no more time. [INV-JOB-4]
 bool job_runner::replay(job_state& job, job_run& run) {
-  auto is_asked = [&](call_id id, const call_name& call) {
-    if (run.has_asked(id))
-      return true;
-    auto other = run.next_unsent();
-    fail(job, severity::curable, {},
-         "its replay differs from its journal, which has " + text_of(call)
-             + (other ? ", while the procedure makes another call: "
-                            + text_of(name_of_call(run.call_of(*other)))
-                      : ", while the procedure makes no such call"));
-    return false;
+  replay_check check{context_.environment, jobs_, job, run};
+  auto differs = [&](const replay_check::result& found) {
+    job.is_changed = found && found->is_acceptable;
+    if (found)
+      fail(job, severity::curable, {}, found->text);
+    return found.has_value();
   };
   while (run.fed() < job.finished && !run.failure()) {
     auto finished = jobs_.finished_call(job, run.fed());
-    if (!is_asked(finished.id, finished.to))
+    if (differs(check.sent(finished.id, finished.to, finished.origin)))
       return false;
     run.feed(finished);
     context_.budget.count();
@@ -264,18 +252,21 @@ bool job_runner::replay(job_state& job, job_run& run) {
     return false;
   if (!std::exchange(run.knows_open_calls, true)) {
     for (auto& call : jobs_.open_calls(job)) {
-      if (!is_asked(call.id, call.to))
+      if (differs(check.sent(call.id, call.to, call.origin)))
         return false;
       run.mark_sent(call.id);
     }
     for (auto [id, number] : sender_.requests_of(job.name))
       run.mark_sent(id);
+    return !differs(check.awaited());
   }
   return true;
 }
 
 auto job_runner::send_calls(job_state& job, job_run& run,
                             const destination* turn) -> next_step {
+  job.next_call = {};
+  job.next_origin = {};
   for (bool is_first = true; auto id = run.next_unsent(); is_first = false) {
     if (job.open + sender_.requests_of(job.name).size() >= job_calls_max)
       break;
@@ -283,7 +274,11 @@ auto job_runner::send_calls(job_state& job, job_run& run,
       return next_step::continues;
     auto& request = run.call_of(*id);
     if (auto found = sender_.send(job, *id, request, turn)) {
-      meet(job, *found, name_of_call(request));
+      job.next_call = name_of_call(request);
+      job.next_origin = origin_of(context_.environment, request);
+      if (found->error)
+        job.next_origin.payload = 0;
+      meet(job, *found, job.next_call);
       break;
     }
     run.mark_sent(*id);
@@ -293,12 +288,11 @@ auto job_runner::send_calls(job_state& job, job_run& run,
 }
 
 void job_runner::meet(job_state& job, const call_sender::obstacle& found,
-                      call_name call) {
+                      const call_name& call) {
   if (found.error)
     return fail(job, found.is_hopeless ? severity::hopeless : severity::curable,
                 {}, text_of(call) + " failed: " + found.error.detail);
   jobs_.take_place(job, found.waits_for, data_.next_item_number());
-  job.next_call = std::move(call);
   if (found.is_outage) // later, its records would have to be read again
     jobs_.set_due(job, job_table::never);
 }
@@ -324,7 +318,7 @@ void job_runner::receive(std::string_view bytes) {
                      && starts_transaction(call->to.type));
   std::string quoted{others};
   add_to_list(quoted, call->to.region, call->to.key);
-  settle(*job, call->id, call->to, result, std::move(quoted),
+  settle(*job, {call->id, call->to, call->origin}, result, std::move(quoted),
          is_lost || is_limit(result.code) ? severity::hopeless
          : is_temporary(result.code)      ? severity::temporary
                                           : severity::curable);
@@ -343,21 +337,29 @@ bool job_runner::request_ended(sequence number,
     wake(job);
     return true;
   }
-  settle(job, request.id, name_of_call(request.request), *result,
-         quoted_by(request.request, *result),
+  settle(job,
+         {request.id,
+          name_of_call(request.request),
+          {request.executable, request.payload_hash}},
+         *result, quoted_by(request.request, *result),
          request.function || is_temporary(result->code) ? severity::temporary
          : is_limit(result->code)                       ? severity::hopeless
                                                         : severity::curable);
   return true;
 }
 
-void job_runner::settle(job_state& job, call_id id, const call_name& call,
+void job_runner::settle(job_state& job, const begun_request& ended,
                         const outcome& result, std::string quoted,
                         severity of_failure) {
+  auto& [id, call, origin] = ended;
   job.probe_at = context_.clock + probe_period;
   if (result.code != errc::none && result.code != errc::rejected) {
     if (auto* run = runs_.find(job.name))
       run->mark_unsent(id);
+    if (job.place == 0) {
+      job.next_call = call;
+      job.next_origin = {origin.executable, 0};
+    }
     fail(job, of_failure, call.region,
          text_of(call) + " failed: " + std::string{result.bytes});
   } else if (result.bytes.size() > job_result_bytes_max) {
@@ -368,9 +370,11 @@ void job_runner::settle(job_state& job, call_id id, const call_name& call,
              .detail);
   } else if (!job.is_given_up) {
     job.progressed_at = context_.now.wall;
-    jobs_.add_finished(job, {id, job.progressed_at, call, result.code,
-                             std::string{result.type},
-                             std::string{result.bytes}, std::move(quoted)});
+    jobs_.erase_begun(job, id);
+    jobs_.add_finished(job,
+                       {id, job.progressed_at, call, result.code,
+                        std::string{result.type}, std::string{result.bytes},
+                        std::move(quoted), origin});
     job.retries = job.failures = 0;
     if (job.retry_at <= context_.clock)
       job.error = job.error_region = {};
@@ -442,6 +446,15 @@ bool job_runner::retry_now(std::string_view key) {
         has_found = true;
       }
   return has_found;
+}
+
+bool job_runner::accept_changes(job_state job) {
+  if (!std::exchange(job.is_changed, false) || job.is_given_up)
+    return false;
+  job.accepted_executable = context_.environment.executable();
+  job.retry_at = {};
+  jobs_.save(job, context_.clock);
+  return true;
 }
 
 // -- the end ------------------------------------------------------------------

@@ -11,7 +11,7 @@ namespace troupe::entities {
 ///
 /// In:         turns of the jobs' queues; replies; results of `node_request`s.
 /// Out:        calls, and at last one message to the job's entity.
-/// Invariants: [INV-JOB-1..5] in ../README.md.
+/// Invariants: [INV-JOB-1..6] in ../README.md.
 /// Threads:    none of its own; used inside one actor.
 class job_runner {
 public:
@@ -39,6 +39,8 @@ public:
   bool request_ended(sequence number, const std::optional<outcome>& result);
   /// Ends the backoff of the entity's first jobs. False if none has one.
   bool retry_now(std::string_view key);
+  /// Lets this executable continue a job that `is_changed`. False for another.
+  bool accept_changes(job_state job);
   /// For an operator, who saves the queue. The entity gets no result.
   void drop(queue& from, const queue_item& item);
 
@@ -60,9 +62,10 @@ private:
   job_run* start_run(job_state& job);
   bool replay(job_state& job, job_run& run);
   next_step send_calls(job_state& job, job_run& run, const destination* turn);
-  void meet(job_state& job, const call_sender::obstacle& found, call_name call);
-  void settle(job_state& job, call_id id, const call_name& call,
-              const outcome& result, std::string quoted, severity of_failure);
+  void meet(job_state& job, const call_sender::obstacle& found,
+            const call_name& call);
+  void settle(job_state& job, const begun_request& ended, const outcome& result,
+              std::string quoted, severity of_failure);
   void fail(job_state& job, severity how, std::string_view region,
             std::string_view error);
   void wake(job_state& job);

@@ -11,15 +11,20 @@ namespace {
 // The kinds of records in a journal. The letters are stored.
 constexpr char job_state_record = 's';
 constexpr char open_call_record = 'o';     // by the call's id
+constexpr char begun_request_record = 'b'; // likewise
 constexpr char finished_call_record = 'f'; // in the order of the replies
 
 std::string journal_key(const job_name& job, char kind) {
   return joined_fields(job.key, job.id, kind);
 }
 
-std::string open_key(const job_state& job, call_id id) {
-  return journal_key(job.name, open_call_record)
+std::string call_key(const job_state& job, char kind, call_id id) {
+  return journal_key(job.name, kind)
          + ordered_key(static_cast<std::uint64_t>(id));
+}
+
+std::string open_key(const job_state& job, call_id id) {
+  return call_key(job, open_call_record, id);
 }
 
 std::string finished_key(const job_name& job, std::uint64_t index) {
@@ -29,6 +34,7 @@ std::string finished_key(const job_name& job, std::uint64_t index) {
 open_call decode_open(std::string_view value) {
   open_call x;
   read_fields(value, x.id, x.attempt, x.to.region, x.to.key, x.to.type);
+  read_added_fields(value, x.origin.executable, x.origin.payload);
   return x;
 }
 
@@ -36,6 +42,7 @@ finished_job_call decode_finished(std::string_view value) {
   finished_job_call x;
   read_fields(value, x.id, x.at, x.to.region, x.to.key, x.to.type, x.code,
               x.type, x.bytes, x.quoted);
+  read_added_fields(value, x.origin.executable, x.origin.payload);
   return x;
 }
 
@@ -56,8 +63,19 @@ auto with_fields(State& x, Use use) {
              x.next_call.type);
 }
 
+// The same for those that version 0.3 lacks.
+template <class State, class Use>
+auto with_added_fields(State& x, Use use) {
+  return use(x.first_open.origin.executable, x.first_open.origin.payload,
+             x.next_origin.executable, x.next_origin.payload, x.begun,
+             x.release, x.is_changed, x.accepted_executable);
+}
+
 std::string encode_state(const job_state& job) {
-  return with_fields(job, [](auto&... xs) { return joined_fields(xs...); });
+  return with_fields(job, [&](auto&... xs) {
+    return with_added_fields(
+        job, [&](auto&... added) { return joined_fields(xs..., added...); });
+  });
 }
 
 queue_id waiting_queue_of(const job_state& job) {
@@ -68,11 +86,13 @@ queue_id waiting_queue_of(const job_state& job) {
 
 // -- jobs ---------------------------------------------------------------------
 
-void job_table::add(queue& to, queue_item item, bool wakes) {
+void job_table::add(queue& to, queue_item item, std::uint32_t release,
+                    bool wakes) {
   wakes = wakes && woken.size() < limits_.cached_jobs;
   item.position.at = wakes ? clock + probe_period : clock;
   job_state job{{to.id.key, item.name}, to.id.to.name, item.position};
   job.progressed_at = item.since;
+  job.release = release;
   journals_.replace(journal_key(job.name, job_state_record), std::nullopt,
                     encode_state(job));
   if (to.count == 0)
@@ -89,6 +109,8 @@ std::optional<job_state> job_table::find(const job_name& name) {
     return std::nullopt;
   job_state job{name};
   with_fields(job, [&](auto&... xs) { read_fields(*value, xs...); });
+  with_added_fields(job,
+                    [&](auto&... xs) { read_added_fields(*value, xs...); });
   return job;
 }
 
@@ -150,6 +172,8 @@ void job_table::erase(job_state& job, queue& from, const queue_item& item) {
   leave_place(job);
   for (auto& call : open_calls(job))
     erase_open(job, call.id);
+  for (auto& request : begun_requests(job))
+    erase_begun(job, request.id);
   erase_finished(job.name, job.finished, job.position.number);
   journals_.write(journal_key(job.name, job_state_record), std::nullopt);
   queues_.remove(from, item);
@@ -216,7 +240,6 @@ void job_table::leave_place(job_state& job) {
   queues_.save(waiting);
   job.place = 0;
   job.waits_for = {};
-  job.next_call = {};
 }
 
 job_state job_table::job_at(const queue& waiting, const queue_item& place) {
@@ -231,9 +254,10 @@ void job_table::add_open(job_state& job, const open_call& x) {
     job.first_open = x;
     return;
   }
-  journals_.replace(
-      open_key(job, x.id), std::nullopt,
-      joined_fields(x.id, x.attempt, x.to.region, x.to.key, x.to.type));
+  journals_.replace(open_key(job, x.id), std::nullopt,
+                    joined_fields(x.id, x.attempt, x.to.region, x.to.key,
+                                  x.to.type, x.origin.executable,
+                                  x.origin.payload));
 }
 
 std::optional<open_call> job_table::find_open(const job_state& job,
@@ -266,10 +290,42 @@ std::vector<open_call> job_table::open_calls(const job_state& job) {
   return found;
 }
 
+void job_table::put_begun(job_state& job, const begun_request& x) {
+  auto key = call_key(job, begun_request_record, x.id);
+  auto value = joined_fields(x.id, x.to.region, x.to.key, x.to.type,
+                             x.origin.executable, x.origin.payload);
+  auto before = job.begun > 0 ? journals_.find(key) : std::nullopt;
+  job.begun += !before;
+  if (before != value)
+    journals_.replace(key, before, value);
+}
+
+void job_table::erase_begun(job_state& job, call_id id) {
+  auto key = call_key(job, begun_request_record, id);
+  auto before = job.begun > 0 ? journals_.find(key) : std::nullopt;
+  job.begun -= before.has_value();
+  journals_.replace(key, before, std::nullopt);
+}
+
+std::vector<begun_request> job_table::begun_requests(const job_state& job) {
+  std::vector<begun_request> found;
+  if (job.begun == 0)
+    return found;
+  auto prefix = journal_key(job.name, begun_request_record);
+  journals_.scan(prefix, prefix_end(prefix), [&](auto, auto value) {
+    auto& x = found.emplace_back();
+    read_fields(value, x.id, x.to.region, x.to.key, x.to.type,
+                x.origin.executable, x.origin.payload);
+    return found.size() < job.begun;
+  });
+  return found;
+}
+
 void job_table::add_finished(job_state& job, const finished_job_call& x) {
   auto key = finished_key(job.name, job.finished++);
   auto value = joined_fields(x.id, x.at, x.to.region, x.to.key, x.to.type,
-                             x.code, x.type, x.bytes, x.quoted);
+                             x.code, x.type, x.bytes, x.quoted,
+                             x.origin.executable, x.origin.payload);
   job.bytes += paged_table::bytes_of(key, value);
   journals_.replace(key, std::nullopt, value);
 }

@@ -21,6 +21,15 @@ struct call_name {
   std::string region{};
   std::string key{};
   std::string type{};
+
+  friend bool operator==(const call_name&, const call_name&) = default;
+};
+
+/// Which program has made a call, and with what. Both are 0 in the records of
+/// version 0.3.
+struct call_origin {
+  std::uint32_t executable = 0;
+  std::uint32_t payload = 0; // a hash; 0: the call has failed, and not run
 };
 
 /// A call that has left, and has no reply yet.
@@ -28,6 +37,14 @@ struct open_call {
   call_id id{};
   std::uint64_t attempt = 0;
   call_name to{}; // an entity
+  call_origin origin{};
+};
+
+/// An effect, query or ask that may have run, and has no result yet.
+struct begun_request {
+  call_id id{};
+  call_name to{};
+  call_origin origin{};
 };
 
 /// A call with its reply or rejection.
@@ -39,6 +56,7 @@ struct finished_job_call {
   std::string type{};
   std::string bytes{};
   std::string quoted{}; // an `entity_list`
+  call_origin origin{};
 };
 
 /// A copy of the first record of a job's journal.
@@ -66,7 +84,14 @@ struct job_state {
   /// The number of its item among the `waiting_jobs`; 0: it has none.
   std::uint64_t place = 0;
   destination waits_for{};
+  /// The call that has failed or cannot leave yet; without a type, none.
   call_name next_call{};
+  call_origin next_origin{};
+  std::uint64_t begun = 0;   // the number of its `begun_request`s
+  std::uint32_t release = 0; // the cluster's, when the job began
+  /// Its replay differs from its journal in a way that an operator can accept.
+  bool is_changed = false;
+  std::uint32_t accepted_executable = 0;
 };
 
 /// The jobs of one partition, under the keys of the entities that started them.
@@ -107,7 +132,7 @@ public:
     return queues_.total_of(queue_kind::external, target_kind::job).items;
   }
   /// The item is named after the job's id. The caller saves the queue.
-  void add(queue& to, queue_item item, bool wakes);
+  void add(queue& to, queue_item item, std::uint32_t release, bool wakes);
   std::optional<job_state> find(const job_name& name);
   /// Its payload is a Job.
   queue_item request_of(const job_state& job);
@@ -141,6 +166,11 @@ public:
   std::optional<open_call> find_open(const job_state& job, call_id id);
   void erase_open(job_state& job, call_id id);
   std::vector<open_call> open_calls(const job_state& job);
+  /// Replaces an earlier one with that id.
+  void put_begun(job_state& job, const begun_request& request);
+  /// Ignores an unknown id.
+  void erase_begun(job_state& job, call_id id);
+  std::vector<begun_request> begun_requests(const job_state& job);
   void add_finished(job_state& job, const finished_job_call& call);
   finished_job_call finished_call(const job_state& job, std::uint64_t index);
 

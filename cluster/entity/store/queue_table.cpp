@@ -43,9 +43,12 @@ queue decode_queue(std::string_view key, std::string_view value) {
 }
 
 std::string encode_item(const queue_item& x) {
-  return joined_fields(x.type, x.name.empty() ? x.payload : std::string_view{},
-                       x.name, x.since, x.receiver, x.partition, x.failures,
-                       x.bytes, x.firing, x.trace.packed());
+  auto bytes = joined_fields(
+      x.type, x.name.empty() ? x.payload : std::string_view{}, x.name, x.since,
+      x.receiver, x.partition, x.failures, x.bytes, x.firing, x.trace.packed());
+  if (x.is_undo)
+    put_fields(bytes, x.is_undo);
+  return bytes;
 }
 
 queue_item decode_item(std::string_view key, std::string_view value) {
@@ -53,6 +56,7 @@ queue_item decode_item(std::string_view key, std::string_view value) {
   read_fields(value, x.type, x.payload, x.name, x.since, x.receiver,
               x.partition, x.failures, x.bytes, x.firing);
   x.trace = read_trace(value);
+  read_added_fields(value, x.is_undo);
   key = key.substr(key.size() - 2 * ordered_number_bytes);
   x.position = {
       uptime{ordered_number<std::int64_t>(key)},

@@ -10,6 +10,7 @@
 
 #include <troupe/cluster/entity/format/pause_list.hpp>
 #include <troupe/cluster/entity/store/client_table.hpp>
+#include <troupe/cluster/entity/store/commit_history.hpp>
 #include <troupe/cluster/entity/store/contention_meter.hpp>
 #include <troupe/cluster/entity/store/hold_table.hpp>
 #include <troupe/cluster/entity/store/job_table.hpp>
@@ -121,6 +122,7 @@ public:
   view_table& views() { return views_; }
   hold_table& holds() { return holds_; }
   hold_table& receipts() { return receipts_; }
+  commit_history commits() { return commit_history{paged(table::commits)}; }
   std::array<hold_table*, 2> holds_and_receipts() {
     return {&holds_, &receipts_};
   }

@@ -173,17 +173,16 @@ std::uint64_t view_table::count_at(std::string_view prefix) const {
   return found == counts_.end() ? 0 : found->second;
 }
 
-// A reload that the backup has caught knows nothing of later rows.
-void view_table::mark_mirrors_stale() {
-  is_restored_ = false;
-  context_.writes.erase(table::meta, restored_key);
-  for (auto& [id, one] : views_)
-    if (one.is_mirror()) {
-      one.stored.set_is_stale(true);
-      one.stored.clear_reload();
-      one.stored.clear_erasure();
-      save(one);
-    }
+void view_table::forget_restore() {
+  if (std::exchange(restored_, std::nullopt))
+    context_.writes.erase(table::meta, restored_key);
+}
+
+void view_table::mark_stale(view& mirror) {
+  mirror.stored.set_is_stale(true);
+  mirror.stored.clear_reload();
+  mirror.stored.clear_erasure();
+  save(mirror);
 }
 
 // -- the records in `table::meta` ---------------------------------------------
@@ -204,7 +203,7 @@ void view_table::apply(std::string_view key, record_value value) {
     return;
   }
   if (key == restored_key) {
-    is_restored_ = value.has_value();
+    restored_ = value;
     return;
   }
   std::string id{key.substr(meta_key_of({}).size())};
@@ -241,8 +240,8 @@ void view_table::write_changes() {
 void view_table::write_all(write_list& to) const {
   for (auto& [id, one] : views_)
     to.put_record(table::meta, meta_key_of(id), one.stored.SerializeAsString());
-  if (is_restored_)
-    to.put_record(table::meta, restored_key, {});
+  if (restored_)
+    to.put_record(table::meta, restored_key, *restored_);
   if (!counts_.empty())
     to.put_record(table::meta, view_counts_key, encode_counts());
 }

@@ -88,9 +88,11 @@ public:
     return count_at(mirror.id + static_cast<char>(lane));
   }
 
-  /// A restore has loaded the partition, and its mirrors do not know that yet.
-  bool is_restored() const { return is_restored_; }
-  void mark_mirrors_stale();
+  /// The value of the `restored_key`, if the mirrors have not seen it yet.
+  const std::optional<std::string>& restored() const { return restored_; }
+  void forget_restore();
+  /// Its destination differs, whatever a reload has sent so far.
+  void mark_stale(view& mirror);
 
   // -- the records in `table::meta` -------------------------------------------
 
@@ -119,7 +121,7 @@ private:
   std::vector<view*> maintained_;
   std::set<std::string> unsaved_;  // ids
   text_map<std::uint64_t> counts_; // by id, and by lane if they have a value
-  bool is_restored_ = false;
+  std::optional<std::string> restored_;
   std::string logged_counts_;
   std::string old_key_, new_key_; // reused buffers
 };

@@ -47,6 +47,7 @@ void operator_decisions::receive(const batch_item& message) {
     decide(step, end.commits ? decision::commit : decision::abort);
   } else if (!gate_.has_waiting_step(message.key, end.id)) {
     --end.step;
+    end.commits = end.commits || data_.commits().has(end.id); // [INV-TX-12]
     sender_.send(sender, finish_type, end.text());
   }
 }

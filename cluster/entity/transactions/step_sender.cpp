@@ -21,6 +21,8 @@ void step_sender::send(const transaction_plan::step& to, std::string_view type,
 }
 
 void step_sender::send_back(const transaction_plan& plan, transaction_end end) {
+  if (end.commits && data_.has(capability::commit_history)) // [INV-TX-12]
+    data_.commits().add(end.id);
   end.step = plan.next - 1;
   send(plan.steps.at(end.step), finish_type, end.text());
 }

@@ -134,7 +134,7 @@ void transaction_runner::deliver_undos(const open_step& receipt) {
                       .type = undo.type,
                       .payload = undo.payload,
                       .trace = receipt.record.trace},
-                     true);
+                     true, true);
 }
 
 // Nothing else ends a hold or a receipt. [INV-TX-4] [INV-TX-10]

@@ -2,6 +2,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/entity/format/mirror_batch.hpp>
+#include <troupe/cluster/entity/views/mirror_guards.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/user_code.hpp>
 
@@ -11,6 +12,8 @@ using namespace std::chrono_literals;
 
 // Changes within this time share a batch.
 static constexpr auto sweep_pause = 50ms;
+// An idle partition asks this often whether its latest batch is still there.
+static constexpr auto check_period = 20s;
 
 // -- sending ------------------------------------------------------------------
 
@@ -41,6 +44,9 @@ auto mirror_run::due_time(task kind) -> time {
   case task::erasure:
     return erasure.through() > 0 && !erasure.is_done() ? erasure_at_
                                                        : time::max();
+  case task::check:
+    return mirror_.stored.guard().checkpoints().empty() ? time::max()
+                                                        : check_at_;
   }
   return time::max();
 }
@@ -49,9 +55,9 @@ auto mirror_run::due_time(task kind) -> time {
 auto mirror_run::time_to_send() -> time {
   if (data_.window().entries().contains(number_)) // [INV-VIEW-5]
     return time::max();
-  auto first = time::max();
-  for (auto kind :
-       {task::changed, task::failed, task::refused, task::probe, task::erasure})
+  task_ = task::check;
+  auto first = due_time(task_);
+  for (auto kind : work)
     if (auto due = due_time(kind); due < first) {
       first = due;
       task_ = kind;
@@ -59,15 +65,23 @@ auto mirror_run::time_to_send() -> time {
   return first == time::max() ? first : first - context_.now.steady;
 }
 
+bool mirror_run::is_idle() {
+  return data_.window().entries().contains(number_)
+         || std::ranges::all_of(
+             work, [this](task kind) { return due_time(kind) == time::max(); });
+}
+
 void mirror_run::send() {
   if (task_ == task::probe)
     return send_probe();
+  if (task_ == task::check)
+    return enqueue(next_version(mirror_, context_.now.wall), {}, {}, {});
   if (task_ != task::erasure)
     return send_rows();
   auto& erasure = mirror_.stored.erasure();
   if (std::exchange(erasure_through_, erasure.through()) != erasure.through())
     erasure_cursor_.clear();
-  enqueue(erasure_payload(erasure.below(), erasure_cursor_), {}, {});
+  enqueue(0, joined_fields(erasure.below(), erasure_cursor_), {}, {});
 }
 
 void mirror_run::send_rows() {
@@ -129,11 +143,14 @@ void mirror_run::enqueue_rows(const std::string& rows) {
   mirror_.stored.set_version(version);
   views_.save(mirror_);
   bool is_alone = keys_.size() == 1;
-  enqueue(joined_fields(version) + rows, is_alone ? keys_[0] : "",
+  enqueue(version, rows, is_alone ? keys_[0] : "",
           is_alone ? "" : std::to_string(mirror_.stored.crash_round() + 1));
 }
 
-void mirror_run::enqueue(std::string payload, std::string key, std::string id) {
+void mirror_run::enqueue(std::uint64_t version, const std::string& rest,
+                         std::string key, std::string id) {
+  reload_ = mirror_.stored.reload().version();
+  check_at_ = context_.now.steady + check_period;
   auto type = mirror_type(mirror_.name());
   destination to{target_kind::effect, 0, type};
   TROUPE_ASSERT(data_.window().bytes_for(to) == 0,
@@ -142,7 +159,7 @@ void mirror_run::enqueue(std::string payload, std::string key, std::string id) {
       {.to = std::move(to),
        .key = std::move(key),
        .type = type,
-       .payload = std::move(payload),
+       .payload = header_for(context_, mirror_, version) + rest,
        .id = std::move(id),
        .queued_at = item_position{{}, data_.next_item_number()}});
 }
@@ -150,11 +167,19 @@ void mirror_run::enqueue(std::string payload, std::string key, std::string id) {
 // -- results ------------------------------------------------------------------
 
 std::vector<std::string> mirror_run::finished(std::string_view result) {
+  result = take_checkpoints(result);
   auto kind = static_cast<mirror_result>(result.at(0));
   auto detail = result.substr(1);
   std::vector<std::string> partial;
-  if (kind == mirror_result::refused) {
+  if (kind == mirror_result::behind) {
+    found_behind();
+  } else if (kind == mirror_result::taken) {
+    found_taken(detail);
+  } else if (kind == mirror_result::refused) {
     failed(detail, true);
+  } else if (task_ == task::check) {
+    if (views_.count_of(mirror_) == 0)
+      mirror_.error.clear();
   } else if (task_ == task::erasure) {
     erased(result);
   } else {
@@ -164,6 +189,39 @@ std::vector<std::string> mirror_run::finished(std::string_view result) {
     stored();
   }
   return partial;
+}
+
+// They share a log entry with the erasure of the marks. [INV-VIEW-12]
+std::string_view mirror_run::take_checkpoints(std::string_view result) {
+  if (!result.starts_with(static_cast<char>(mirror_result::checkpoints)))
+    return result;
+  result.remove_prefix(1);
+  auto& guard = *mirror_.stored.mutable_guard();
+  read_fields(result, *guard.mutable_checkpoints());
+  if (mirror_checkpoints::from(guard.checkpoints()).has_any())
+    guard.set_claim(std::max(guard.claim(), proto::MirrorGuard::CLAIM_UNOWNED));
+  views_.save(mirror_);
+  return result;
+}
+
+// The batch was not stored. A reload that has begun since covers the loss.
+void mirror_run::found_behind() {
+  if (mirror_.stored.reload().version() <= reload_)
+    views_.mark_stale(mirror_);
+  mirror_.unchanged.clear();
+  probe_at_ = context_.now.steady + sweep_pause;
+  for (auto& one : sweeps_)
+    one.rests_until = std::max(one.rests_until, probe_at_);
+}
+
+// A reload goes on waiting for the destination.
+void mirror_run::found_taken(std::string_view error) {
+  if (!mirror_.stored.is_stale()) {
+    mirror_.stored.set_is_stale(true);
+    views_.save(mirror_);
+  }
+  failed(error, false);
+  mirror_.error = for_people(error);
 }
 
 void mirror_run::stored() {
@@ -196,12 +254,13 @@ void mirror_run::stored() {
 }
 
 void mirror_run::erased(std::string_view result) {
-  auto& erasure = *mirror_.stored.mutable_erasure();
   erasure_at_ = context_.now.steady;
   erasure_cursor_ = result.substr(1);
   mirror_.error.clear();
-  if (!erasure_cursor_.empty() || erasure.through() != erasure_through_)
+  if (!erasure_cursor_.empty()
+      || mirror_.stored.erasure().through() != erasure_through_)
     return;
+  auto& erasure = *mirror_.stored.mutable_erasure();
   erasure.set_is_done(true);
   erasure.set_is_unsupported(result
                              == result_text(mirror_result::cannot_erase));
@@ -210,6 +269,10 @@ void mirror_run::erased(std::string_view result) {
 
 void mirror_run::failed(std::string_view error, bool is_refusal) {
   auto now = context_.now.steady;
+  if (task_ == task::check) {
+    check_at_ = now + check_period / 2;
+    return;
+  }
   bool is_blocked = error.ends_with(blocked_message_text);
   auto text = is_blocked
                   ? std::string{crashed_row_text}.append(context_.type.name)

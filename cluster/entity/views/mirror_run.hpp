@@ -16,7 +16,7 @@ namespace troupe::entities {
 /// so, or if other batches succeed just before and after. Otherwise the
 /// destination is down.
 ///
-/// Invariants: [INV-VIEW-4..6], [INV-VIEW-8] in ../README.md.
+/// Invariants: [INV-VIEW-4..6], [INV-VIEW-8], [INV-VIEW-12] in ../README.md.
 class mirror_run {
 public:
   using time = std::chrono::nanoseconds;
@@ -30,6 +30,8 @@ public:
 
   /// The maximum: it has no work, or waits for a result.
   time time_to_send();
+  /// The same, apart from the regular checks.
+  bool is_idle();
   void send();
   /// Of its latest effect.
   sequence number() const { return number_; }
@@ -42,7 +44,16 @@ public:
 
 private:
   /// The first three are the lanes.
-  enum class task : std::uint8_t { changed, failed, refused, probe, erasure };
+  enum class task : std::uint8_t {
+    changed,
+    failed,
+    refused,
+    probe,
+    erasure,
+    check
+  };
+  static constexpr std::array work{task::changed, task::failed, task::refused,
+                                   task::probe, task::erasure};
 
   mark_sweep& sweep() { return sweeps_.at(static_cast<std::size_t>(task_)); }
   time due_time(task kind);
@@ -51,7 +62,12 @@ private:
   void send_rows();
   void send_probe();
   void enqueue_rows(const std::string& rows);
-  void enqueue(std::string payload, std::string key, std::string id);
+  void enqueue(std::uint64_t version, const std::string& rest, std::string key,
+               std::string id);
+  /// Returns the rest of the result.
+  std::string_view take_checkpoints(std::string_view result);
+  void found_behind();
+  void found_taken(std::string_view error);
   void stored();
   void erased(std::string_view result);
   void failed(std::string_view error, bool is_refusal);
@@ -75,6 +91,7 @@ private:
   sequence number_;
   task task_ = task::changed;
   std::vector<std::string> keys_;
+  std::uint64_t reload_ = 0; // the version of the reload at that time, if any
 
   /// No earlier change is still in the lane of changed keys.
   wall_time swept_until_{};
@@ -91,6 +108,7 @@ private:
   std::string erasure_cursor_;
   std::uint64_t erasure_through_ = 0; // to which that cursor belongs
   time erasure_at_{};
+  time check_at_{};
 };
 
 } // namespace troupe::entities

@@ -36,6 +36,13 @@ auto mirror_sender::time_to_work() -> time {
   return wait;
 }
 
+bool mirror_sender::is_idle() {
+  return std::ranges::all_of(views_.all(), [this](auto& one) {
+    auto* at = active(one.second);
+    return !at || (!at->resend_from && at->run.is_idle());
+  });
+}
+
 void mirror_sender::work() {
   for (auto& [id, one] : views_.all()) {
     auto* at = active(one);
@@ -133,6 +140,8 @@ std::uint64_t mirror_sender::obey(view& mirror,
       && stored.reload().version() <= erasure.through()) { // [INV-VIEW-10]
     stored.clear_reload();
     stored.clear_is_stale();
+    stored.mutable_guard()->set_claim( // [INV-VIEW-13]
+        std::min(stored.guard().claim(), proto::MirrorGuard::CLAIM_UNOWNED));
     views_.save(mirror);
   }
   return 0;

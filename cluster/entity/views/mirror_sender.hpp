@@ -20,6 +20,8 @@ public:
 
   /// The maximum: no mirror has work, or each waits for a result.
   time time_to_work();
+  /// The same, apart from the regular checks.
+  bool is_idle();
   void work();
   bool has_batch(sequence number) const {
     return std::ranges::any_of(

@@ -1,6 +1,7 @@
 #include <troupe/cluster/entity/views/view_builder.hpp>
 
 #include <troupe/cluster/entity/format/view_definitions.hpp>
+#include <troupe/cluster/entity/views/mirror_guards.hpp>
 #include <troupe/cluster/entity/views/view_report.hpp>
 #include <troupe/cluster/text.hpp>
 
@@ -21,14 +22,29 @@ void view_builder::declare_mirror(std::string_view name) {
   has_adopted_ = false;
 }
 
+void view_builder::adopt() {
+  if (needs_adoption())
+    add_declared();
+  if (!data_.has(capability::mirror_repairs))
+    return;
+  auto loss = context_.environment.rewound_at();
+  if (std::exchange(seen_loss_, loss) != loss || views_.restored())
+    notice_losses(context_);
+}
+
 // In an empty partition, a view is complete at once.
 void view_builder::add_declared() {
   has_adopted_ = true;
+  seen_loss_.reset();
   for (auto& definition : declared_) {
     auto id = view_id_of(definition);
-    if (!views_.all().contains(id))
-      if (auto& added = views_.add(definition); read_states(added, 1).empty())
+    if (!views_.all().contains(id)) {
+      auto& added = views_.add(definition);
+      if (read_states(added, 1).empty())
         views_.enter(added, proto::StoredView::PHASE_COMPLETE);
+      if (added.is_mirror() && data_.has(capability::mirror_repairs))
+        begin_guard(context_, added);
+    }
     views_.all().at(id).is_declared = true;
   }
 }
@@ -54,7 +70,7 @@ failure view_builder::obey(const proto::ViewCommand& command) {
       continue;
     rests_until_.erase(id);
     if (rebuilds && one.is_mirror() && data_.has(capability::mirror_repairs))
-      begin_reload(one);
+      begin_reload(one, command.takes_over());
     views_.enter(one, rebuilds && one.is_mirror() ? one.stored.PHASE_BUILDING
                                                   : one.stored.PHASE_DROPPING);
   }
@@ -70,7 +86,8 @@ failure view_builder::obey(const proto::ViewCommand& command) {
 
 // A batch on its way has an earlier version, so it settles no mark.
 // [INV-VIEW-10]
-void view_builder::begin_reload(view& mirror) {
+void view_builder::begin_reload(view& mirror, bool takes_over) {
+  reset_guard(mirror, takes_over);
   mirror.stored.set_version(next_version(mirror, context_.now.wall));
   mirror.stored.mutable_reload()->set_version(mirror.stored.version());
   mirror.unchanged.clear();

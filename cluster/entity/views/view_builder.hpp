@@ -25,13 +25,8 @@ public:
 
   // The partition must serve its keys and be able to write.
 
-  /// Stores the declared views that are missing, and notices a restore.
-  void adopt() {
-    if (needs_adoption())
-      add_declared();
-    if (views_.is_restored())
-      views_.mark_mirrors_stale();
-  }
+  /// Stores the declared views that are missing, and notices a loss of data.
+  void adopt();
   failure obey(const proto::ViewCommand& command);
   /// The maximum: there is no work.
   time time_to_work();
@@ -45,7 +40,7 @@ private:
     return !has_adopted_ && data_.has(capability::views);
   }
   void add_declared();
-  void begin_reload(view& mirror);
+  void begin_reload(view& mirror, bool takes_over);
   failure begin_migration(const proto::ViewCommand& command);
   view* next_pass();
   state_page read_states(view& one, std::size_t count_max);
@@ -59,7 +54,8 @@ private:
   executor& executor_;
   std::vector<proto::ViewDefinition> declared_;
   bool has_adopted_ = declared_.empty();
-  text_map<time> rests_until_; // by id
+  std::optional<std::uint64_t> seen_loss_; // none: the mirrors need a look
+  text_map<time> rests_until_;             // by id
 };
 
 } // namespace troupe::entities

@@ -54,7 +54,11 @@ static void report_mirror(host_context& context, const view& mirror,
       row.mutable_error()->assign(error);
       return to.refused_rows_size() < listed_refusals_max;
     });
+  if (stored.is_stale())
+    to.set_error(mirror.error);
   to.set_stale(stored.is_stale());
+  to.set_unrepaired(stored.is_stale() && !stored.has_reload());
+  to.set_awaiting_operator(stored.guard().awaits_operator());
   to.set_reloading(stored.has_reload());
   // The erasure would take the last good copy of a refused row. [INV-VIEW-10]
   to.set_reloaded(

@@ -19,6 +19,7 @@ struct pending_arguments {
   bool pause = false;
   bool resume = false;
   bool drop = false;
+  bool accepts_changes = false;
   bool yes = false;
 
   /// Ends with "cursor=".
@@ -46,8 +47,8 @@ void add_group(json& groups, const json& group) {
     return groups.push_back(group);
   for (auto* name : {"count", "bytes"})
     (*same)[name] = number_of(*same, name) + number_of(group, name);
-  for (auto* name :
-       {"not_due", "jobs", "unjournalled_jobs", "calls_in_transit"})
+  for (auto* name : {"not_due", "jobs", "unjournalled_jobs", "calls_in_transit",
+                     "spared_undos"})
     if (auto sum = number_of(*same, name) + number_of(group, name))
       (*same)[name] = sum;
   (*same)["oldest_ms"] =
@@ -117,7 +118,7 @@ void note_partial_change(failure& error, const json& report) {
   auto body = json::parse(error.json, nullptr, false);
   error.what += "; the command may have been applied only in part";
   if (!rows_of(report, "groups").empty())
-    error.what += " (at least " + total_count(report) + " dropped)";
+    error.what += " (to at least " + total_count(report) + " items)";
   error.hint = "remove the cause (see troupectl health), then repeat it";
   if (body.is_object()) {
     body["detail"] = error.what;
@@ -227,6 +228,18 @@ void write_pending(session& with, const json& report,
                   "remove the cause (see troupectl health), then repeat it"};
 }
 
+std::string drop_title(const json& report, bool is_done) {
+  auto spared = total_of(report, "spared_undos");
+  auto title =
+      std::to_string(total_of(report, "count") - (is_done ? 0 : spared))
+      + (is_done ? " dropped\n" : " would be dropped\n");
+  if (spared > 0)
+    title += std::to_string(spared) + " undo(s) of aborted transactions "
+             + (is_done ? "were" : "would be")
+             + " kept; to drop them too, name their --type\n";
+  return title;
+}
+
 void run_pending_command(session& with, const pending_arguments& args) {
   auto walk = [&](const char* action, effect changes) {
     return walk_pending(with, args.target(with, action), changes);
@@ -242,13 +255,16 @@ void run_pending_command(session& with, const pending_arguments& args) {
                                            : "");
   } else if (args.yes) {
     auto report = walk("/drop", effect::some);
-    write_pending(with, report, total_count(report) + " dropped\n");
+    write_pending(with, report, drop_title(report, true));
+  } else if (args.accepts_changes) {
+    auto report = walk("/accept-changes", effect::some);
+    write_pending(with, report, total_count(report) + " job(s) continue\n");
   } else {
     bool counts = args.count || args.kind || args.type || args.key;
     auto report = walk(counts ? "/count" : "", effect::none);
     write_pending(with, report,
-                  total_count(report)
-                      + (args.drop ? " would be dropped\n" : " pending\n"));
+                  args.drop ? drop_title(report, false)
+                            : total_count(report) + " pending\n");
     if (args.drop)
       throw failure{exit_code::refused, "nothing was dropped",
                     "add --yes to drop this work; that cannot be undone"};
@@ -287,6 +303,9 @@ void add_pending(CLI::App& app, session& with) {
                    ->excludes(count, pause, resume)
                    ->needs(kind);
   x->add_flag("--yes", args->yes, "Confirm --drop")->needs(drop);
+  x->add_flag("--accept-changes", args->accepts_changes,
+              "Let jobs continue whose payloads or next calls have changed")
+      ->excludes(count, pause, resume, drop);
   x->callback([&with, args] { run_pending_command(with, *args); });
 }
 

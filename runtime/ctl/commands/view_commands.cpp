@@ -18,6 +18,7 @@ struct view_arguments {
   std::optional<std::uint32_t> rate;
   std::optional<std::string> key;
   bool waits = false;
+  bool takes_over = false;
 
   std::string path() const {
     return "/v1/regions/" + http::percent_encode(region) + "/views";
@@ -88,7 +89,8 @@ std::string unfinished_views(const json& report, const std::string& name) {
   for (auto& x : rows_of(report, "views"))
     if (auto state = text_of(x, "state");
         (name.empty() || text_of(x, "name") == name) && state != "undeclared"
-        && (state != "complete" || number_of(x, "lag_ms") > 1000))
+        && (state != "complete" || x.contains("stale")
+            || number_of(x, "lag_ms") > 1000))
       text +=
           (text.empty() ? "" : "; ") + text_of(x, "name") + ": " + state + ", "
           + text_of(x, "visited") + " visited, " + view_detail(x)
@@ -159,6 +161,10 @@ void add_view_commands(CLI::App& app, session& with) {
   auto* rebuild = views->add_option(
       "--rebuild", args->name,
       "Build this index again, or resend all states to this mirror");
+  views
+      ->add_flag("--take-over", args->takes_over,
+                 "Also if the destination belongs to another mirror or cluster")
+      ->needs(rebuild);
   auto* drop =
       views
           ->add_option("--drop", args->name,
@@ -177,7 +183,10 @@ void add_view_commands(CLI::App& app, session& with) {
   views->callback([&with, args, rebuild, drop, retry, skip] {
     if (*skip)
       return skip_rows(with, *args);
-    const auto* action = *drop ? "drop" : *retry ? "retry" : "rebuild";
+    const auto* action = *drop              ? "drop"
+                         : *retry           ? "retry"
+                         : args->takes_over ? "take-over"
+                                            : "rebuild";
     report_views(with, *args,
                  *rebuild || *drop || *retry
                      ? with.post_text(args->path(action))

@@ -127,15 +127,31 @@ std::string show_status(const json& x, bool) {
 }
 
 std::string show_nodes(const json& x, bool colours) {
-  table out({"ID", "NAME", "STATUS", "MEMBER", "ADDRESS", "HTTP", "WEIGHT",
-             "ROLES", "LABELS", "PARTITIONS"});
-  for (auto& n : member(x, "nodes")) {
+  auto nodes = member(x, "nodes");
+  bool has_releases = std::any_of(nodes.begin(), nodes.end(), [](auto& one) {
+    return one.contains("release");
+  });
+  std::vector<std::string> heads{"ID",      "NAME",      "STATUS", "MEMBER",
+                                 "ADDRESS", "HTTP",      "WEIGHT", "ROLES",
+                                 "LABELS",  "PARTITIONS"};
+  if (has_releases)
+    heads.insert(heads.begin() + 4, "RELEASE");
+  table out(heads);
+  for (auto& n : nodes) {
     bool reserved = member(n, "reserved") == true;
-    out.add({text_of(n, "id"), text_of(n, "name"), text_of(n, "status"),
-             text_of(n, "member"), text_of(n, "address"), text_of(n, "http"),
-             text_of(n, "weight"), text_of(n, "roles"),
-             text_of(n, "labels") + (reserved ? " (reserved)" : ""),
-             text_of(n, "partitions")});
+    std::vector cells{text_of(n, "id"),
+                      text_of(n, "name"),
+                      text_of(n, "status"),
+                      text_of(n, "member"),
+                      text_of(n, "address"),
+                      text_of(n, "http"),
+                      text_of(n, "weight"),
+                      text_of(n, "roles"),
+                      text_of(n, "labels") + (reserved ? " (reserved)" : ""),
+                      text_of(n, "partitions")};
+    if (has_releases)
+      cells.insert(cells.begin() + 4, std::to_string(number_of(n, "release")));
+    out.add(cells);
   }
   return out.text(colours);
 }

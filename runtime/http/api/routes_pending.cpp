@@ -62,10 +62,17 @@ std::optional<std::string> key_in(const proto::PendingFilter& filter) {
 
 pending_group group_view(const proto::PendingGroup& x,
                          std::optional<std::string> key = {}) {
-  return {kind_name(x.kind()), x.type(),  std::move(key),
-          x.count(),           x.bytes(), x.oldest_ms(),
-          x.not_due(),         x.jobs(),  x.unjournalled_jobs(),
-          x.calls_in_transit()};
+  return {kind_name(x.kind()),
+          x.type(),
+          std::move(key),
+          x.count(),
+          x.bytes(),
+          x.oldest_ms(),
+          x.not_due(),
+          x.jobs(),
+          x.unjournalled_jobs(),
+          x.calls_in_transit(),
+          x.spared_undos()};
 }
 
 pending_page pending_view(const caller& who, const send_reply& reply) {
@@ -141,6 +148,12 @@ std::vector<route> pending_routes() {
             role::operate, "resumePending",
             run_pending<PendingCommand::ACTION_RESUME>,
             "Ends the pauses that the filter covers, one page at a time."),
+      route("POST /v1/regions/{region}/pending/accept-changes"
+            "?kind&type&key&cursor&timeout_ms",
+            role::admin, "acceptChangedJobs",
+            run_pending<PendingCommand::ACTION_ACCEPT_CHANGES>,
+            "Lets matching jobs continue that have stalled because their "
+            "payloads or next calls have changed, one page at a time."),
       route("POST /v1/regions/{region}/pending/drop"
             "?kind&type&key&cursor&timeout_ms",
             role::admin, "dropPending",

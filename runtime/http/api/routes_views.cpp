@@ -79,6 +79,13 @@ pending command_views(api_call& call, callback<view_list> done) {
   return send_view_command(call, command, std::move(done));
 }
 
+pending post_take_over(api_call& call, callback<view_list> done) {
+  ViewCommand command;
+  command.set_action(ViewCommand::ACTION_REBUILD);
+  command.set_takes_over(true);
+  return send_view_command(call, command, std::move(done));
+}
+
 pending post_migration(api_call& call, callback<view_list> done) {
   auto& type = call.args[2];
   auto payload = proto_from_json(type, call.body.empty() ? "{}" : call.body);
@@ -108,6 +115,10 @@ std::vector<route> view_routes() {
             role::operate, "rebuildView",
             command_views<ViewCommand::ACTION_REBUILD>,
             "Builds an index again, or sends all states to a mirror again."),
+      route("POST /v1/regions/{region}/views/{name}/take-over?timeout_ms",
+            role::admin, "takeOverMirror", post_take_over,
+            "Rebuilds a mirror, and replaces the rows of any other mirror or "
+            "cluster in its destination."),
       route("POST /v1/regions/{region}/views/{name}/retry?timeout_ms",
             role::operate, "retryMirrorRows",
             command_views<ViewCommand::ACTION_RETRY>,

@@ -74,7 +74,7 @@ static void check_view(const std::string& node, const std::string& region,
   if (view.undeclared() > 0)
     add<view_undeclared>(found, node, region, view.name());
   if (view.stale() > 0)
-    add<mirror_stale>(found, node, view.name(), region);
+    add_error(add<mirror_stale>(found, node, view.name(), region));
   if (view.refused() > 0) {
     auto& row = view.refused_rows(0);
     auto quote = "key '" + for_people(row.key(), 200) + "': " + row.error();

@@ -147,6 +147,7 @@ std::vector<management::node_row> node_view::nodes() {
       row.member = management::member_kind::learner;
     row.partitions = owned[id];
     row.version = record.version;
+    row.release = record.release;
     row.reserved = record.reserved;
     row.is_to_vote = among(now.awaited_voters);
     row.is_full = among(now.full_nodes);

@@ -105,38 +105,6 @@ private:
   std::uint64_t last_step_ = 0;
 };
 
-struct touring_world : world {
-  explicit touring_world(world_options options = {}, std::uint64_t seed = 1)
-      : world(seed, options) {
-    guide::key_suffix.clear();
-    deploy(recorder_with_tours());
-  }
-
-  void run_seconds(int count) {
-    for (int i = 0; i < 10 * count; ++i)
-      run_for(100ms);
-  }
-
-  troupe::proto::PendingReport command(PendingCommand::Action action) {
-    std::optional<troupe::proto::EntityPage> page;
-    command_jobs(*this, office, action, [&](auto& result) {
-      REQUIRE(page.emplace().ParseFromString(std::string{result.bytes}));
-    });
-    while (!page)
-      run_for(1ms);
-    return page->pending();
-  }
-
-  troupe::proto::JobProgress progress() {
-    return command(PendingCommand::ACTION_COUNT).jobs().at(0).progress();
-  }
-  ids steps_of(const std::string& key) {
-    return ids_in(record_of(key).steps());
-  }
-
-  const std::string office = key_in(0), first = key_in(1), second = key_in(2);
-};
-
 Tour two_stops(const touring_world& w) {
   Tour tour;
   add_stage(tour, 1, {w.first});

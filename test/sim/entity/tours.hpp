@@ -16,6 +16,8 @@ struct guide : troupe::entity<guide, Record> {
 
   /// Stands for another release, which makes its calls elsewhere.
   static inline std::string key_suffix;
+  /// Stands for another release, whose job has other stages.
+  static inline std::optional<Tour> other_tour;
 
   void on(StartTours m) {
     for (auto left = m.count(); left > 0; --left) {
@@ -32,6 +34,8 @@ struct guide : troupe::entity<guide, Record> {
   }
 
   static troupe::task<TourEnded> on(troupe::context cx, Tour m) {
+    if (other_tour)
+      *m.mutable_stages() = other_tour->stages();
     for (auto& stage : m.stages())
       *co_await run(cx, stage);
     TourEnded ended;
@@ -42,7 +46,9 @@ struct guide : troupe::entity<guide, Record> {
 private:
   static troupe::task<void> run(troupe::context cx, Tour::Stage stage) {
     if (stage.form() == stage.CHOICE) {
-      auto choice = co_await cx.perform<guide>(Work{});
+      Work work;
+      work.set_id(stage.step().id());
+      auto choice = co_await cx.perform<guide>(work);
       auto key = stage.keys(static_cast<int>(choice->id()) % stage.keys_size());
       stage.clear_keys();
       stage.add_keys(key);
@@ -121,5 +127,42 @@ inline std::size_t journal_records(world& w, const std::string& key) {
       .scan({}, {}, [&](auto, auto) { return ++count > 0; });
   return count;
 }
+
+struct touring_world : world {
+  explicit touring_world(world_options options = {}, std::uint64_t seed = 1)
+      : world(seed, options) {
+    guide::key_suffix.clear();
+    guide::other_tour.reset();
+    deploy(recorder_with_tours());
+  }
+
+  void run_seconds(int count) {
+    for (int i = 0; i < 10 * count; ++i)
+      run_for(std::chrono::milliseconds{100});
+  }
+
+  troupe::proto::PendingReport
+  command(troupe::proto::PendingCommand::Action action) {
+    std::optional<troupe::proto::EntityPage> page;
+    command_jobs(*this, office, action, [&](auto& result) {
+      REQUIRE(page.emplace().ParseFromString(std::string{result.bytes}));
+    });
+    while (!page)
+      run_for(std::chrono::milliseconds{1});
+    return page->pending();
+  }
+
+  troupe::proto::JobProgress progress() {
+    return command(troupe::proto::PendingCommand::ACTION_COUNT)
+        .jobs()
+        .at(0)
+        .progress();
+  }
+  ids steps_of(const std::string& key) {
+    return ids_in(record_of(key).steps());
+  }
+
+  const std::string office = key_in(0), first = key_in(1), second = key_in(2);
+};
 
 } // namespace probe

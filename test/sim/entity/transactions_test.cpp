@@ -288,6 +288,54 @@ TEST_CASE_METHOD(
     CHECK(w.record_of(keys[i]).steps_size() == commits);
 }
 
+TEST_CASE_METHOD(three_parties,
+                 "transactions: no operator aborts one that has committed "
+                 "[INV-TX-12]",
+                 "[sim][entity]") {
+  using namespace troupe::entities;
+  transaction(keys).then([](auto) {});
+  auto loser = GENERATE(0, 1);
+  while (!is_held(loser))
+    w.run_round(1ms);
+  auto earlier = w.log_of(partition(loser));
+  run_for(1);
+  w.rewind(partition(loser), earlier);
+  run_for(1);
+  REQUIRE(is_held(loser));
+  auto stored = w.host_of(keys[loser]).data().holds().records.find(keys[loser]);
+  troupe::proto::ResolveHold abort;
+  abort.mutable_transaction()->assign(
+      transaction_plan::from(hold::from(*stored).plan).id);
+  auto request = call_to(keys[loser], abort);
+  request.kind = item_kind::control;
+  request.procedure = start_decision;
+  request.done = [](auto& result) {
+    CHECK(result.code == troupe::errc::conflict);
+    CHECK(result.bytes.contains("has committed"));
+  };
+  caller.start_and_wait(std::move(request));
+  REQUIRE(is_held(loser));
+  decide(w, keys[loser], false); // as if the last entity had not answered
+  run_for(2);
+  for (auto& key : keys)
+    CHECK(w.record_of(key).steps_size() == 1);
+}
+
+TEST_CASE("transactions: the history keeps the latest commits",
+          "[sim][entity]") {
+  using troupe::entities::commit_history;
+  troupe::entities::store data{nullptr};
+  data.upgrade_to(partition_format::newest);
+  auto kept = commit_history::ids_per_record * commit_history::records_max;
+  auto count = troupe::test::is_long_tier() ? kept + 100 : 100;
+  for (std::size_t id = 0; id < count; ++id)
+    data.commits().add(std::to_string(id));
+  CHECK(data.commits().has("0") == (count < kept));
+  CHECK(data.commits().has("99"));
+  CHECK(data.commits().has(std::to_string(count - 1)));
+  CHECK_FALSE(data.commits().has(std::to_string(count)));
+}
+
 TEST_CASE_METHOD(
     three_parties,
     "transactions: a decision is repeated if it is lost too [INV-TX-11]",

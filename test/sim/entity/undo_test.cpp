@@ -209,6 +209,35 @@ TEST_CASE_METHOD(three_parties,
   CHECK(w.record_of(keys[0]).results_size() == 1);
 }
 
+TEST_CASE_METHOD(three_parties, "undo: a drop takes one only by its type",
+                 "[sim][entity]") {
+  using troupe::proto::PendingCommand;
+  std::optional<broken_handlers> broken{std::in_place};
+  CHECK_FALSE(saga(caller, {keys[0]}, keys[1], Step::REJECT).get());
+  w.restart(partition(0));
+  bool names_it = GENERATE(false, true);
+  troupe::proto::ScanEntities request;
+  request.set_modulus(w.partitions());
+  request.mutable_pending()->set_action(PendingCommand::ACTION_DROP);
+  auto& filter = *request.mutable_pending()->mutable_filter();
+  filter.set_kind(troupe::proto::PENDING_KIND_MESSAGES);
+  if (names_it)
+    filter.mutable_type()->assign(entities::name_of<Result>());
+  auto drop = call_to(keys[0], request);
+  drop.kind = entities::item_kind::control;
+  drop.type = entities::change_pending_type;
+  drop.done = [&](auto& result) {
+    troupe::proto::EntityPage page;
+    REQUIRE(page.ParseFromString(std::string{result.bytes}));
+    CHECK(page.pending().groups().at(0).count() == names_it);
+    CHECK(page.pending().groups().at(0).spared_undos() == !names_it);
+  };
+  caller.start_and_wait(std::move(drop));
+  broken.reset();
+  run_until_quiet(w);
+  CHECK(w.record_of(keys[0]).results_size() == !names_it);
+}
+
 TEST_CASE_METHOD(three_parties,
                  "undo: hundreds for one entity take several steps",
                  "[sim][entity]") {

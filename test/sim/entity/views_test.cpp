@@ -37,8 +37,7 @@ struct catalog_world {
   }
 
   void store(std::string_view batch) {
-    std::uint64_t version = 0;
-    troupe::entities::read_fields(batch, version);
+    auto version = troupe::entities::mirror_header::take(batch).version;
     for (troupe::entities::mirror_row row; row.read(batch);) {
       std::string key{row.key};
       if (versions[key] >= version)

@@ -239,6 +239,7 @@ private:
   partition_format newest_format() override {
     return std::max(world_.options_.format, world_.node_maps_[node].format);
   }
+  std::uint32_t executable() override { return world_.executable; }
   std::chrono::nanoseconds read_clock() override {
     return world_.now_.steady + world_.stalled_ + handler_time - step_began_;
   }
@@ -503,6 +504,13 @@ void world::lose_copy() {
 void world::lose_data(unsigned partition) {
   replicas_[partition]->close();
   replicas_[partition] = std::make_unique<replica>(*this, partition);
+  restart(partition);
+}
+
+void world::rewind(unsigned partition, const partition_log& earlier) {
+  replicas_[partition]->close();
+  replicas_[partition] = std::make_unique<replica>(*this, partition);
+  replicas_[partition]->install(earlier);
   restart(partition);
 }
 

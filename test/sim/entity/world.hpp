@@ -59,6 +59,8 @@ public:
 
   troupe::raft::random_engine random;
   unsigned calling_node = 0;
+  /// Of all partitions. With 0, they write the journals of version 0.3.
+  std::uint32_t executable = 1;
   unsigned hurry = 4; // one in so many looks at the clock ends a step
   /// For owners that start from now on.
   std::size_t idle_cursors = troupe::entities::idle_cursors_max;
@@ -160,6 +162,8 @@ public:
   void set_type(const troupe::entities::entity_type& type) { type_ = &type; }
   /// The partition starts empty, as after an accepted loss of its data.
   void lose_data(unsigned partition);
+  /// The same from an earlier state of its log.
+  void rewind(unsigned partition, const partition_log& earlier);
 
   unsigned node_of(unsigned partition) const;
   bool is_quiet() const;

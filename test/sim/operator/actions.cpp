@@ -33,6 +33,12 @@ void bad_day::act(action what) {
     return site_->deploy(release::old);
   case action::clock_jump:
     return jump_clocks();
+  case action::change_job:
+    if (audience_)
+      audience_->expect_gaps();
+    return site_->deploy_job(true);
+  case action::lose_rows:
+    return lose_rows();
   }
 }
 
@@ -171,6 +177,7 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
     audience_.emplace(*site_);
   work_ = std::move(work);
   has_pauses_ = true; // the backup may have some
+  needs_take_over_ = holds_work;
   // The stopped partitions run again, which has ended some obstacles.
   for (auto& one : work_.pieces)
     if (one.waits_for != obstacle::broken_code)
@@ -186,6 +193,20 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
   });
   if (plan_.map_level < 16) // nothing reports a stale mirror
     site_->command_mirror(proto::ViewCommand::ACTION_REBUILD);
+}
+
+// As in a failover to a standby that is behind.
+void bad_day::lose_rows() {
+  auto rows = outside.rows;
+  auto commits = outside.commits;
+  Books state;
+  state.set_cents(1);
+  for (auto key : {"lost", "lost too", "also lost"})
+    std::ignore =
+        site_->cluster.call<new_account>(key, state).timeout(1s).get();
+  site_->cluster.run_for(1s);
+  outside.rows = rows;
+  outside.commits = commits;
 }
 
 void bad_day::jump_clocks() {

@@ -7,6 +7,10 @@ bad_day::bad_day(std::uint64_t seed, plan what)
   outside = {};
 }
 
+bad_day::~bad_day() {
+  has_changed_job = false;
+}
+
 void bad_day::run(pair_set& met) {
   if (has(work_kind::subscription))
     audience_.emplace(*site_);
@@ -133,7 +137,7 @@ void bad_day::check_mirror() {
       throw violation{"ledger", "mirror",
                       "the destination differs (" + site_->wrong_row() + ")"};
     for (auto& [condition, text] : site_->health())
-      remedy(condition);
+      remedy(condition, text);
     site_->cluster.run_for(2s);
   }
 }
@@ -216,7 +220,7 @@ void bad_day::check_reports() {
   }
 }
 
-void bad_day::remedy(const std::string& condition) {
+void bad_day::remedy(const std::string& condition, const std::string& text) {
   using enum work_kind;
   auto repair = [](auto... kinds) { (outside.broken.erase(kinds), ...); };
   if (condition == "partition_suspended") {
@@ -230,6 +234,8 @@ void bad_day::remedy(const std::string& condition) {
     repair(effect);
   } else if (condition == "effect_unfinished" || condition == "job_stalled") {
     plan_.map_level >= 16 ? repair(job) : repair(effect, job);
+    if (text.contains("differs from its journal"))
+      site_->deploy_job(!has_changed_job);
     if (site_->running_release() == release::old
         && std::ranges::any_of(unfinished(), [](auto* one) {
              return one->kind == job && one->order.is_for_coupon()
@@ -244,8 +250,11 @@ void bad_day::remedy(const std::string& condition) {
     repair(mirror);
     site_->command_mirror(proto::ViewCommand::ACTION_RETRY);
   } else if (condition == "mirror_stale") {
-    if (site_->command_mirror({}).reloading() < site_->layout("account").count)
-      site_->command_mirror(proto::ViewCommand::ACTION_REBUILD);
+    if (needs_take_over_) // otherwise it repairs itself
+      needs_take_over_ =
+          site_->command_mirror(proto::ViewCommand::ACTION_REBUILD, true)
+              .reloading()
+          < site_->layout("account").count;
   } else if (condition == "migration_stalled") {
     repair(migration);
   }
@@ -272,7 +281,7 @@ void bad_day::apply_remedies() {
                        || report.contains("region_unhosted");
     for (auto next = report.begin(); next != report.end();
          next = report.upper_bound(next->first))
-      remedy(next->first);
+      remedy(next->first, next->second);
     site_->cluster.run_for(3s);
     if (!has_stopped && report.contains("work_paused")) {
       check_commands();

@@ -16,11 +16,14 @@ enum class action {
   back_up, // and restore that backup after the other actions
   restore, // on the next day
   roll_back,
-  clock_jump
+  clock_jump,
+  change_job,
+  lose_rows // the mirror's destination goes back
 };
 inline constexpr std::array action_names{
-    "pause",         "drop",    "skip",    "suspend",   "compact",
-    "delete_region", "back_up", "restore", "roll_back", "clock_jump"};
+    "pause",     "drop",          "skip",       "suspend",
+    "compact",   "delete_region", "back_up",    "restore",
+    "roll_back", "clock_jump",    "change_job", "lose_rows"};
 
 using pair_set = std::set<std::pair<work_kind, action>>;
 
@@ -48,6 +51,7 @@ public:
   };
 
   bad_day(std::uint64_t seed, plan what);
+  ~bad_day();
 
   /// Adds each kind of work that was pending during an action.
   void run(pair_set& met);
@@ -61,7 +65,7 @@ private:
   void check_mirror();
   void check_reports();
   void apply_remedies();
-  void remedy(const std::string& condition);
+  void remedy(const std::string& condition, const std::string& text);
   std::vector<const piece*> unfinished();
 
   // actions.cpp
@@ -75,6 +79,7 @@ private:
   void back_up();
   void restore(std::chrono::milliseconds downtime);
   void jump_clocks();
+  void lose_rows();
   void abort_transactions(const std::function<bool(const piece&)>& which);
 
   template <class T>
@@ -94,6 +99,7 @@ private:
   follower follower_;
   std::optional<std::pair<backup, workload>> saved_;
   bool has_pauses_ = false;
+  bool needs_take_over_ = false; // after a restore with held work
 };
 
 } // namespace firm

@@ -1,5 +1,7 @@
 #include "deployment.hpp"
 
+#include <format>
+
 #include <test/expose.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
@@ -44,7 +46,7 @@ deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
                        std::uint64_t first_epoch, release first_release)
     : cluster(nodes, slow_cluster(seed)), release_(first_release) {
   auto& all = machines();
-  auto id = all.live(0).core().map().cluster_id();
+  auto id = all.cluster_id_ = std::format("{:016x}", seed);
   std::vector<founder> founders;
   raft::snapshot_meta meta{log_index{first_epoch}, raft::term{1}, {}};
   for (std::size_t node = 0; node < nodes; ++node) {
@@ -80,6 +82,7 @@ deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
 
 void deployment::start(std::size_t node) {
   installers_.at(release_)();
+  cluster.set_release(node, has_changed_job); // so it is another executable
   cluster.start(node);
   if (on_start)
     on_start(node);
@@ -142,6 +145,20 @@ void deployment::deploy(release next) {
   }
 }
 
+// All nodes share the code, so they stop together.
+void deployment::deploy_job(bool is_changed) {
+  for (std::size_t node = 0; node < nodes; ++node)
+    cluster.request_stop(node, node::stop_kind::restart);
+  for (std::size_t node = 0; node < nodes; ++node)
+    cluster.run_until([&] { return !cluster.running(node); });
+  has_changed_job = is_changed;
+  for (std::size_t node = 0; node < nodes; ++node)
+    start(node);
+  for (std::size_t node = 0; node < nodes; ++node)
+    cluster.run_until([&] { return machines().live(node).core().joined(); });
+  cluster.run_until([&] { return is_running("account", 1); });
+}
+
 void deployment::crash_and_start(std::size_t node,
                                  std::chrono::milliseconds downtime) {
   cluster.crash(node);
@@ -196,12 +213,13 @@ proto::PendingReport deployment::pending(const std::string& name,
   return sum;
 }
 
-proto::ViewStatus
-deployment::command_mirror(proto::ViewCommand::Action action) {
+proto::ViewStatus deployment::command_mirror(proto::ViewCommand::Action action,
+                                             bool takes_over) {
   auto request = entities::migration_call(new_account::name, {}, {}, {});
   proto::ViewCommand command;
   command.set_action(action);
   command.mutable_view()->set_name("rows");
+  command.set_takes_over(takes_over);
   request.payload = command.SerializeAsString();
   proto::ViewReport report;
   std::ignore = report.ParseFromString(control(request).value_or(""));
@@ -398,11 +416,12 @@ deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
       if (holds_work)
         hold_work(state);
       if (saved.map_level >= map_level_stale_mirrors)
-        storage::put_entry(state,
-                           std::string{entities::list_header}
-                               + entities::joined_fields(entities::table::meta,
-                                                         entities::restored_key,
-                                                         std::string_view{}));
+        storage::put_entry(
+            state, std::string{entities::list_header}
+                       + entities::joined_fields(
+                           entities::table::meta, entities::restored_key,
+                           holds_work ? std::string_view{}
+                                      : entities::restored_for_good));
       put_last_entry(state, last);
       target.add_nodes(machines().at(p % nodes).id.value);
       machines().live(p % nodes).plane().replication()->install(

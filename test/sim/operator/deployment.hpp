@@ -63,6 +63,8 @@ public:
 
   /// Restarts one node after another.
   void deploy(release next);
+  /// The same with or without the changed job.
+  void deploy_job(bool is_changed);
   void crash_and_start(std::size_t node, std::chrono::milliseconds downtime);
   void shift_clocks(std::chrono::milliseconds by);
   /// Runs the task later, inside whichever function lets the time pass.
@@ -74,7 +76,8 @@ public:
                                proto::PendingCommand::Action action,
                                const proto::PendingFilter& filter = {});
   /// For the mirror of the accounts.
-  proto::ViewStatus command_mirror(proto::ViewCommand::Action action);
+  proto::ViewStatus command_mirror(proto::ViewCommand::Action action,
+                                   bool takes_over = false);
   /// Until the node's next start, only it declares this further mirror.
   void add_mirror(std::size_t node, const std::string& name);
   /// The key of a row that differs from its account; empty: there is none.

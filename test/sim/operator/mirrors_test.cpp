@@ -25,6 +25,10 @@ struct mirrored_firm {
     state.set_is_fragile(is_fragile);
     site->cluster.call<new_account>(key, state).get().value();
   }
+  void resume_all() {
+    for (auto& region : site->region_names())
+      site->pending(region, proto::PendingCommand::ACTION_RESUME);
+  }
   std::string problems() {
     std::string all;
     for (auto& [condition, text] : site->health())
@@ -112,17 +116,12 @@ TEST_CASE_METHOD(mirrored_firm,
   put("later");
   site->cluster.erase<new_account>("k1").get().value();
   site->cluster.run_until_idle();
-  site.emplace(2, saved, false, 1h);
+  site.emplace(2, saved, true, 1h);
   site->cluster.run_for(5s);
   CHECK_THAT(reported("mirror_stale"), has_text("is stale"));
   // One partition cannot send its rows for a while.
   auto slow = site->region("account").partition_of("k2");
-  site->pending("account", proto::PendingCommand::ACTION_PAUSE, [] {
-    proto::PendingFilter effects;
-    effects.set_kind(proto::PENDING_KIND_EFFECTS);
-    return effects;
-  }());
-  site->command_mirror(command::ACTION_REBUILD);
+  site->command_mirror(command::ACTION_REBUILD, true);
   site->region("account").suspend(slow);
   site->pending("account", proto::PendingCommand::ACTION_RESUME);
   site->cluster.run_for(20s);
@@ -130,7 +129,7 @@ TEST_CASE_METHOD(mirrored_firm,
   site->cluster.run_for(20s);
   CHECK(outside.rows["later"].state);
   CHECK_FALSE(reported("mirror_stale").empty());
-  site->pending("account", proto::PendingCommand::ACTION_RESUME);
+  resume_all();
   site->cluster.run_until([&] {
     REQUIRE(outside.rows["k2"].state);
     return !outside.rows["later"].state;
@@ -156,6 +155,78 @@ TEST_CASE_METHOD(
   site->cluster.run_for(20s);
   CHECK(site->command_mirror({}).reloading() == 0);
   CHECK(site->wrong_row() == "bad");
+}
+
+TEST_CASE_METHOD(mirrored_firm,
+                 "operator: a destination that has gone back is noticed "
+                 "without a change, and loaded again [INV-VIEW-12]",
+                 "[sim][operator]") {
+  auto earlier = outside;
+  put("later");
+  site->cluster.erase<new_account>("k1").get().value();
+  site->cluster.run_until_idle();
+  outside.rows = earlier.rows;
+  outside.commits = earlier.commits;
+  if (GENERATE(false, true))
+    site->crash_and_start(site->region("account").owner(0).value(), 0ms);
+  bool was_reported = false;
+  for (int second = 0; second < 45; ++second) {
+    site->cluster.run_for(1s);
+    was_reported = was_reported || !reported("mirror_stale").empty();
+  }
+  CHECK(was_reported);
+  CHECK(site->wrong_row() == "");
+  CHECK(problems() == "");
+}
+
+TEST_CASE_METHOD(mirrored_firm,
+                 "operator: a partition that starts empty erases its rows "
+                 "[INV-VIEW-12]",
+                 "[sim][operator]") {
+  auto& accounts = site->region("account");
+  auto emptied = accounts.partition_of("k1");
+  accounts.suspend(emptied);
+  site->cluster.run_for(2s);
+  accounts.start_empty(emptied, 0);
+  site->cluster.run_for(30s);
+  CHECK_FALSE(outside.rows["k1"].state);
+  CHECK(site->wrong_row() == "");
+  CHECK(problems() == "");
+}
+
+TEST_CASE_METHOD(mirrored_firm,
+                 "operator: only a restore without held work takes over the "
+                 "destination [INV-VIEW-13]",
+                 "[sim][operator]") {
+  auto saved = site->back_up();
+  put("later");
+  site->cluster.run_until_idle();
+  if (GENERATE(false, true)) { // an earlier restore has taken it
+    site.emplace(3, saved, false, 1h);
+    put("later");
+    site->cluster.run_for(30s);
+  }
+  bool is_rehearsal = GENERATE(false, true);
+  site.emplace(2, saved, is_rehearsal, 2h);
+  resume_all();
+  put("rehearsed");
+  site->cluster.run_for(30s);
+  if (is_rehearsal) {
+    site->command_mirror(command::ACTION_REBUILD);
+    site->cluster.run_for(30s);
+    CHECK_THAT(reported("mirror_stale"), has_text("another owner"));
+    CHECK(outside.rows["later"].state);
+    CHECK_FALSE(outside.rows["rehearsed"].state);
+    site->command_mirror(command::ACTION_REBUILD, true);
+    site->cluster.run_for(30s);
+  }
+  CHECK(site->wrong_row() == "");
+  CHECK(problems() == "");
+  // Its right has ended with the reload.
+  outside.owner = "another";
+  put("last");
+  site->cluster.run_for(5s);
+  CHECK(outside.owner == "another");
 }
 
 } // namespace firm

@@ -35,6 +35,10 @@ struct outside_world {
     std::optional<Books> state{}; // with the fields that its sender knew
   };
   std::map<std::string, row> rows;
+  std::string owner, lineage; // of the rows
+  /// Each change of the rows, as a log that can lose its end.
+  std::vector<std::uint64_t> commits;
+  std::uint64_t last_commit = 0;
 
   void check(work_kind kind, bool is_fragile) const {
     if (is_fragile && broken.contains(kind))
@@ -45,6 +49,16 @@ struct outside_world {
   }
 };
 inline outside_world outside;
+
+/// Stands for a release whose jobs begin with a further call. It books nothing.
+inline bool has_changed_job = false;
+inline constexpr std::uint64_t fee_id = 1'000'000;
+inline Book fee_for(Book book) {
+  book.set_id(fee_id);
+  book.set_cents(0);
+  book.set_is_fragile(false);
+  return book;
+}
 
 template <class State>
 State converted(const Books& from) {
@@ -63,6 +77,8 @@ struct receiver : troupe::entity<receiver<IsCoupon>, Books> {
   Books on(const Get&) const { return this->state(); }
   void on(const Book& m) {
     outside.check(m);
+    if (m.id() == fee_id)
+      return;
     this->edit().add_booked(m.id());
     this->edit().set_cents(this->state().cents() + m.cents());
   }
@@ -153,6 +169,8 @@ struct account : troupe::publishing_entity<account<State>, State> {
   static troupe::task<Done> on(troupe::context cx, Run run) {
     auto& order = run.order();
     auto book = order.book();
+    if (has_changed_job) // it must not get the reply of the booking
+      *co_await cx.call<ledger>(order.receiver(), fee_for(book));
     if (order.form() == Order::SETTLES) {
       auto purse = co_await cx.call<ledger>(order.purse(), Take{});
       book.set_cents(purse->cents());
@@ -221,12 +239,36 @@ private:
 using new_account = account<Books>;
 using old_account = account<OldBooks>;
 
+/// Precedes each change of the destination.
+inline void guard_rows(bool writes) {
+  using claim = troupe::mirror_guard::claim;
+  auto* guard = troupe::mirror_guard::current();
+  if (!guard)
+    return;
+  if (outside.owner.empty() || guard->may_take() == claim::any
+      || (guard->may_take() == claim::lineage
+          && guard->lineage() == outside.lineage)) {
+    outside.owner = guard->owner();
+    outside.lineage = guard->lineage();
+  }
+  if (outside.owner != guard->owner())
+    throw troupe::destination_taken{"the rows have another owner"};
+  if (auto last = guard->checkpoint("rows");
+      !last.empty()
+      && !std::ranges::binary_search(outside.commits, std::stoull(last)))
+    throw troupe::destination_behind{};
+  if (writes)
+    guard->set_checkpoint("rows", std::to_string(outside.commits.emplace_back(
+                                      ++outside.last_commit)));
+}
+
 /// The destination refuses fragile rows while it is broken.
 template <class State>
 struct mirror_rows {
   void operator()(const troupe::mirror_batch<State>& batch) const {
     for (auto& row : batch.rows)
       outside.check(work_kind::mirror, row.state && row.state->is_fragile());
+    guard_rows(!batch.rows.empty());
     for (auto [key, state] : batch.rows) {
       auto& stored = outside.rows[key];
       if (stored.version >= batch.version)
@@ -242,6 +284,7 @@ struct mirror_rows {
 
   std::string erase_older(std::int64_t version,
                           const std::string& cursor) const {
+    guard_rows(true);
     auto next = outside.rows.lower_bound(cursor);
     for (int left = 8; left > 0 && next != outside.rows.end(); --left, ++next)
       if (next->second.version < version)

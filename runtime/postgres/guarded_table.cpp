@@ -1,0 +1,135 @@
+#include <troupe/runtime/postgres/guarded_table.hpp>
+
+#include <format>
+
+#include <troupe/cluster/map/partitioning.hpp>
+
+namespace troupe::postgres {
+
+namespace {
+
+// No entity has this key, because "troupe" itself needs no escaping.
+constexpr auto owner_key = R"(\x74726f757065)";
+// That row's version is a hash of the lineage, times this, plus a hash of the
+// owner. As a time it is long ago.
+constexpr std::int64_t owners = 1 << 28;
+constexpr std::int64_t lineages = 1 << 22;
+constexpr std::int64_t any_owner = -1;
+
+std::int64_t owner_of(const mirror_guard& guard) {
+  return 1 + static_cast<std::int64_t>(hash_of(guard.owner()) % (owners - 1));
+}
+
+statement::parameter flag(bool value) {
+  return {value ? "t" : "f"};
+}
+
+// The server is up, and another row may succeed: bad data, a constraint, a
+// limit, or the exception of a trigger.
+bool is_about_a_row(std::string_view state) {
+  auto kind = state.substr(0, 2);
+  return kind == "22" || kind == "23" || kind == "54" || kind == "P0";
+}
+
+statement guarded(const std::string& table, guarded_table::change request,
+                  const std::string& checkpoint) {
+  auto& values = request.parameters;
+  auto sql = std::format(
+      "WITH facts AS (SELECT coalesce((SELECT version % {1} FROM {0}"
+      " WHERE key = ${2}), 0) AS owner, ${3}::bigint = 0 OR EXISTS (SELECT"
+      " FROM {0} WHERE key = ${4} AND version >= ${3}) AS is_current),"
+      " guard AS (SELECT *, is_current AND ${5}::bigint IN (owner, {6})"
+      " AS is_open FROM facts), {7}"
+      " SELECT owner, is_current, ' ' || coalesce((SELECT key FROM written"
+      " ORDER BY is_erased LIMIT 1), {8}){9} FROM guard",
+      table, owners, values.size() + 1, values.size() + 2, values.size() + 3,
+      values.size() + 4, any_owner, request.queries, request.earlier_key,
+      request.results);
+  auto space = checkpoint.find(' ');
+  values.push_back({owner_key});
+  values.push_back({checkpoint.empty() ? "0" : checkpoint.substr(0, space)});
+  values.push_back({checkpoint.substr(space + 1)});
+  values.emplace_back(); // the expected owner
+  return {std::move(sql), std::move(values)};
+}
+
+} // namespace
+
+// Several threads and nodes may create the table at once, and all but one fail.
+std::vector<std::string> guarded_table::run_creating(const statement& request) {
+  constexpr std::string_view undefined_table = "42P01";
+  try {
+    return pool_.run(request);
+  } catch (const server_error& error) {
+    if (is_about_a_row(error.state))
+      throw row_refused{error.what()};
+    if (error.state != undefined_table)
+      throw;
+  }
+  try {
+    pool_.run(
+        {"CREATE TABLE IF NOT EXISTS " + name_
+         + " (key text PRIMARY KEY, version bigint NOT NULL, state jsonb)"});
+  } catch (const server_error& error) {
+    throw std::runtime_error{"the table " + name_
+                             + " does not exist, and creating it has failed: "
+                             + error.what()};
+  }
+  return pool_.run(request);
+}
+
+std::int64_t guarded_table::claim(const mirror_guard& guard) try {
+  using right = mirror_guard::claim;
+  auto lineage = static_cast<std::int64_t>(hash_of(guard.lineage()) % lineages);
+  run_creating(
+      {std::format("INSERT INTO {0} AS stored (key, version)"
+                   " SELECT $1, $2::bigint WHERE $3::bool"
+                   " OR NOT EXISTS (SELECT FROM {0} WHERE state IS NOT NULL)"
+                   " ON CONFLICT (key) DO UPDATE SET version = excluded.version"
+                   " WHERE $5::bool OR $4::bool"
+                   " AND stored.version / {1} = excluded.version / {1}",
+                   name_, owners),
+       {{owner_key},
+        {std::to_string(lineage * owners + owner_of(guard))},
+        flag(guard.may_take() != right::empty),
+        flag(guard.may_take() == right::lineage),
+        flag(guard.may_take() == right::any)}});
+  return owner_of(guard);
+} catch (const row_refused& error) {
+  if (guard.may_take() != mirror_guard::claim::empty)
+    return 0; // it may use a table without an owner
+  throw std::runtime_error{
+      std::format("the table {} must accept the key {} without a state, which "
+                  "names its owner: {}",
+                  name_, owner_key, error.what())};
+}
+
+std::vector<std::string> guarded_table::run(change request) {
+  enum { owner, is_current, written_key, results };
+  auto* guard = mirror_guard::current();
+  auto version = request.parameters.at(0).value;
+  auto whole =
+      guarded(name_, std::move(request), guard ? guard->checkpoint(name_) : "");
+  std::vector<std::string> row;
+  auto run_as = [&](std::int64_t expected) {
+    whole.parameters.back().value = std::to_string(expected);
+    row = run_creating(whole);
+    return row.at(owner) == whole.parameters.back().value;
+  };
+  if (!guard) {
+    run_as(any_owner);
+  } else if (!run_as(owner_of(*guard))) {
+    bool may_claim =
+        row[owner] == "0" || guard->may_take() >= mirror_guard::claim::lineage;
+    if (!may_claim || !run_as(claim(*guard)))
+      throw destination_taken{"the table " + name_
+                              + " belongs to another mirror or cluster"};
+  }
+  if (row.at(is_current) != "t")
+    throw destination_behind{}; // [INV-VIEW-12]
+  if (guard && !row.at(written_key).empty())
+    guard->set_checkpoint(name_, version + row[written_key]);
+  return {row.begin() + results, row.end()};
+}
+
+} // namespace troupe::postgres
