@@ -19,7 +19,7 @@ if(NOT TROUPE_SANITIZE) # they preload a library
   add_dependencies(ledger_node chaos_slow_disk)
 endif()
 if(TROUPE_BUILD_SAMPLES)
-  list(APPEND scripts backup chain import object_storage)
+  list(APPEND scripts backup chain import incomplete_backup object_storage)
 endif()
 find_program(PROMETHEUS prometheus)
 if(PROMETHEUS)

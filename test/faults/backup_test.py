@@ -270,6 +270,9 @@ class Procedures(ClusterCase):
         self.await_health()
         self.eventually(lambda: self.try_ctl("compact").returncode == 0)
         self.assertEqual((self.files_with("SECRET"), self.orders("k")), ([], 1))
+        self.kill(3)
+        self.eventually(lambda: "not running: n3" in self.try_ctl("compact").stdout)
+        self.assertEqual(self.try_ctl("compact").returncode, 1)
 
 
 if __name__ == "__main__":

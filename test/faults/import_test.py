@@ -2,6 +2,8 @@
 
 import gzip
 import json
+import signal
+import subprocess
 import unittest
 from typing import Any
 
@@ -35,6 +37,35 @@ class Import(ClusterCase):
     def stored(self) -> list[Any]:
         return sorted(map(json.loads, self.ctl("export", "wallet").splitlines()),
                       key=str)
+
+    @quick
+    def test_an_export_that_has_not_finished_is_refused(self) -> None:
+        self.assertEqual(self.load(lines(*RECORDS))[0], 0)
+        whole, saved = self.ctl("export", "wallet"), self.folder / "saved"
+        command = self.ctl_command("export", "wallet")
+        for mode in "w", "a":
+            with saved.open(mode) as out:
+                subprocess.run(command, stdout=out, check=True)
+        self.assertEqual(saved.read_text(), 2 * whole)
+
+        self.nodes[1].send_signal(signal.SIGSTOP)
+        with saved.open("w") as out, subprocess.Popen(command, stdout=out) as export:
+            self.eventually(saved.read_bytes)
+            export.kill()
+        self.nodes[1].send_signal(signal.SIGCONT)
+        self.erase("a")
+        self.ctl("suspend", "wallet", 0)
+        partial = self.try_ctl("--timeout", 1, "export", "wallet",
+                               stderr=subprocess.DEVNULL)
+        self.assertEqual(partial.returncode, 1)
+        self.ctl("resume", "wallet", 0)
+        for end in saved.read_bytes(), partial.stdout.encode():
+            for content in (data := whole.encode() + end), gzip.compress(data):
+                self.assertIn("has failed or was interrupted", self.load(content)[1])
+        self.assertEqual(self.stored(), RECORDS[1:])
+        piped = subprocess.run(self.ctl_command("import", "wallet", "-"), text=True,
+                               input=partial.stdout, capture_output=True)
+        self.assertIn("has failed or was interrupted", piped.stderr)
 
     @quick
     def test_each_form_of_a_file_gives_the_same_data(self) -> None:

@@ -4,6 +4,45 @@
 
 namespace troupe::ctl {
 
+static void read_blocks(const backup_chain& chain, const file_spool& spool,
+                        const std::vector<chain_state::block>& blocks,
+                        const piece_sink& sink) {
+  auto fetch = [&](const chain_state::block& one) {
+    return chain.store->read(chain.cuts[one.cut].file(), one.offset, one.bytes);
+  };
+  std::vector<const chain_state::block*> absent;
+  for (auto& one : blocks)
+    if (!spool.has(one.cut))
+      absent.push_back(&one);
+  read_ahead<std::string> fetched{
+      absent.size(),
+      chain.store->is_remote() && absent.size() > 1 ? parallel_reads / 4 : 1,
+      [&](std::size_t index) { return fetch(*absent[index]); }};
+  for (std::size_t taken = 0; auto& one : blocks) {
+    auto bytes = spool.has(one.cut) ? spool.read(one.cut, one.offset, one.bytes)
+                                    : fetched.take(taken++);
+    sink(checked_block(chain.path_at(one.cut),
+                       bytes ? std::move(*bytes) : fetch(one), one.bytes,
+                       one.checksum));
+  }
+}
+
+static void check_blocks(const cut_reader& file, const proto::ChainCut& cut,
+                         bool is_remote) {
+  std::vector<std::uint64_t> offsets{0};
+  for (auto& block : cut.blocks())
+    offsets.push_back(offsets.back() + block.bytes());
+  auto count = offsets.size() - 1;
+  read_ahead<std::size_t> checked{
+      count, is_remote && !file.contents() ? parallel_reads : 1,
+      [&](std::size_t index) {
+        auto& block = cut.blocks(static_cast<int>(index));
+        return file.block(offsets[index], block.bytes(), block.crc32c()).size();
+      }};
+  for (std::size_t index = 0; index < count; ++index)
+    checked.take(index);
+}
+
 void chain_state::add(std::size_t cut, cut_index index) {
   auto& manifest = index.cut.manifest();
   if (index.cut.base() == index.cut.number()) {
@@ -20,6 +59,7 @@ void chain_state::add(std::size_t cut, cut_index index) {
       to.blocks.clear();
     to.blocks.push_back({cut, offset, one.bytes(), one.crc32c()});
     to.last = {epoch{one.epoch()}, one.number()};
+    to.is_doubtful = false;
     offset += one.bytes();
   }
   newest = std::move(index);
@@ -73,18 +113,46 @@ void backup_chain::advance(chain_state& state, std::size_t at,
   state.add(at, std::move(index));
 }
 
-chain_state backup_chain::state_at(std::size_t at) const {
+read_ahead<cut_reader> backup_chain::readers(std::size_t first,
+                                             std::size_t last,
+                                             cut_reader::purpose why) const {
+  return {last + 1 - first, store->is_remote() ? parallel_reads : 1,
+          [=, this](std::size_t index) {
+            return cut_reader{*store, file_at(first + index), why};
+          }};
+}
+
+// The listing shows that the files in between exist, and their sizes.
+chain_state backup_chain::state_at(std::size_t at,
+                                   std::size_t increments_max) const {
   chain_state state;
-  for (auto next = base_of(at); next <= at; ++next)
-    advance(state, next, {*store, file_at(next)});
+  auto base = base_of(at);
+  advance(state, base, {*store, file_at(base)});
+  auto first = base + 1;
+  if (store->is_remote() && at - base > increments_max) {
+    first = at + 1 - increments_max;
+    for (auto skipped = base + 1; skipped < first; ++skipped)
+      state.added_bytes += sizes[skipped];
+    for (auto& [name, partitions] : state.regions)
+      for (auto& [number, one] : partitions)
+        one.is_doubtful = true;
+    state.newest = index_at(first - 1);
+  }
+  auto files = readers(first, at, cut_reader::purpose::index);
+  for (auto next = first; next <= at; ++next)
+    advance(state, next, files.take(next - first));
+  if (first > base + 1) // an estimate
+    state.added_blocks = state.added_blocks * (at - base) / increments_max;
   return state;
 }
 
 saved_cut backup_chain::open(std::size_t at) const {
   auto state = std::make_shared<chain_state>();
   auto spool = std::make_shared<file_spool>();
-  for (auto next = base_of(at); next <= at; ++next) {
-    cut_reader file{*store, file_at(next)};
+  auto base = base_of(at);
+  auto files = readers(base, at, cut_reader::purpose::data);
+  for (auto next = base; next <= at; ++next) {
+    auto file = files.take(next - base);
     advance(*state, next, file);
     if (file.contents())
       spool->add(next, *file.contents());
@@ -99,19 +167,13 @@ saved_cut backup_chain::open(std::size_t at) const {
       for (auto& block : blocks)
         file.set_bytes(file.bytes() + block.bytes);
     }
-  return {
-      manifest, [*this, state, spool](int region, int partition, auto& sink) {
-        auto& name = state->newest.cut.manifest().regions(region).name();
-        for (auto& [cut, offset, bytes, checksum] :
-             state->regions.at(name).at(partition).blocks) {
-          auto block = spool->read(cut, offset, bytes);
-          sink(checked_block(path_at(cut),
-                             block
-                                 ? std::move(*block)
-                                 : store->read(cuts[cut].file(), offset, bytes),
-                             bytes, checksum));
-        }
-      }};
+  return {manifest,
+          [*this, state, spool](int region, int partition, auto& sink) {
+            auto& name = state->newest.cut.manifest().regions(region).name();
+            read_blocks(*this, *spool,
+                        state->regions.at(name).at(partition).blocks, sink);
+          },
+          store->is_remote() ? parallel_reads / 4 : 1};
 }
 
 std::optional<failure>
@@ -121,6 +183,9 @@ backup_chain::each_usable(depth how,
   chain_state state;
   bool has_begun = false; // a full cut has been seen
   bool is_usable = false; // the previous cut
+  auto files = readers(0, cuts.size() - 1,
+                       how == depth::data ? cut_reader::purpose::data
+                                          : cut_reader::purpose::index);
   for (std::size_t at = 0; at < cuts.size(); ++at) {
     if (has_begun && !follows_directly(at) && !defect)
       defect = missing_before(at);
@@ -129,14 +194,10 @@ backup_chain::each_usable(depth how,
     is_usable = may_be_full || (is_usable && follows_directly(at));
     try {
       if (is_usable && (how != depth::names || cuts[at].time_ms == 0)) {
-        cut_reader file{*store, file_at(at)};
+        auto file = files.take(at);
         advance(state, at, file);
-        std::uint64_t offset = 0;
-        for (auto& block : state.newest.cut.blocks())
-          offset +=
-              how == depth::data
-                  ? file.block(offset, block.bytes(), block.crc32c()).size()
-                  : 0;
+        if (how == depth::data)
+          check_blocks(file, state.newest.cut, store->is_remote());
       }
     } catch (const failure& error) {
       defect = defect.value_or(error);

@@ -7,6 +7,7 @@
 #include <troupe/cluster/replication/log_record.hpp>
 #include <troupe/runtime/ctl/backup/cut_file.hpp>
 #include <troupe/runtime/ctl/backup/cut_name.hpp>
+#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
 
 namespace troupe::ctl {
@@ -23,6 +24,8 @@ struct chain_state {
   struct partition {
     replication::entry_id last;
     std::vector<block> blocks;
+    /// `last` is that of the full cut, and some later cuts were not read.
+    bool is_doubtful = false;
   };
 
   cut_index newest;
@@ -53,6 +56,9 @@ struct backup_chain {
     return store->path_of(cuts[at].file());
   }
   cut_index index_at(std::size_t at) const;
+  /// For the cuts from `first` up to `last`, which it numbers from 0.
+  read_ahead<cut_reader> readers(std::size_t first, std::size_t last,
+                                 cut_reader::purpose why) const;
 
   /// No file is missing between this cut and the one before.
   bool follows_directly(std::size_t at) const {
@@ -63,7 +69,9 @@ struct backup_chain {
   /// The full cut that this one needs, or else the first of its run.
   std::size_t base_of(std::size_t at) const;
 
-  chain_state state_at(std::size_t at) const;
+  /// Enough to add the next cut. From object storage, it reads only the full
+  /// cut and the latest `increments_max` others.
+  chain_state state_at(std::size_t at, std::size_t increments_max = 512) const;
   saved_cut open(std::size_t at) const;
 
   enum class depth { names, indexes, data };

@@ -6,8 +6,9 @@
 
 #include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
-#include <troupe/runtime/ctl/backup/sha256.hpp>
+#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/store/sha256.hpp>
 
 namespace troupe::ctl {
 
@@ -44,9 +45,14 @@ void read_state_file(backup_store& store, const stored_file& file,
                             + std::to_string(expected.bytes()));
   auto step = replication::piece_bytes * (store.is_remote() ? 8 : 1);
   sha256 sum;
-  for (std::uint64_t offset = 0; offset < file.bytes; offset += step) {
-    auto piece = store.read(file.name, offset,
-                            std::min<std::uint64_t>(step, file.bytes - offset));
+  auto count = (file.bytes + step - 1) / step;
+  read_ahead<std::string> pieces{
+      count, store.is_remote() && count > 1 ? 4u : 1u, [&](std::size_t i) {
+        return store.read(file.name, i * step,
+                          std::min<std::uint64_t>(step, file.bytes - i * step));
+      }};
+  for (std::size_t i = 0; i < count; ++i) {
+    auto piece = pieces.take(i);
     sum.add(piece);
     sink(piece);
   }
@@ -105,12 +111,14 @@ saved_cut backup_files::open(const std::vector<stored_file>& files) const {
   check_format(path, manifest.format(), backup_format);
   if (!is_json || manifest.sha256() != checksum_of(manifest))
     refuse_backup(path, "is truncated or damaged");
-  return {manifest, [store = store_, files, manifest](int region, int partition,
-                                                      auto& sink) {
-            auto name = name_of(region, partition);
-            read_state_file(*store, {name, size_of(*store, files, name)},
-                            manifest.regions(region).files(partition), sink);
-          }};
+  return {
+      manifest,
+      [store = store_, files, manifest](int region, int partition, auto& sink) {
+        auto name = name_of(region, partition);
+        read_state_file(*store, {name, size_of(*store, files, name)},
+                        manifest.regions(region).files(partition), sink);
+      },
+      store_->is_remote() ? parallel_reads / 4 : 1};
 }
 
 } // namespace troupe::ctl

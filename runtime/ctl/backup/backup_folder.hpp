@@ -34,6 +34,11 @@ public:
   chosen_cut open(const cut_choice& choice) const;
   /// Names the files *.cut that belong to no chain.
   std::vector<std::string> strays() const;
+  /// As `stored_file::archive`, for a file that the folder has.
+  const std::string& archive_of(const std::string& name) const {
+    return std::ranges::lower_bound(files_, name, {}, &stored_file::name)
+        ->archive;
+  }
 
 private:
   chosen_cut open_single(const cut_choice& choice) const;

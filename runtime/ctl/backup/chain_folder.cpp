@@ -17,10 +17,12 @@ void add_cut(backup_chain& to, cut_name name, std::uint64_t bytes) {
 void add_numbered(const backup_chain& files, std::vector<backup_chain>& to) {
   backup_chain chain{files.store, {}, {}, {}};
   std::uint64_t version = 0;
+  auto readers =
+      files.readers(0, files.cuts.size() - 1, cut_reader::purpose::index);
   for (std::size_t at = 0; at < files.cuts.size(); ++at) {
     auto name = files.cuts[at];
     try {
-      auto cut = cut_reader{*files.store, files.file_at(at)}.index().cut;
+      auto cut = readers.take(at).index().cut;
       if (cut.number() != name.number)
         refuse_backup(files.path_at(at), "holds another cut");
       auto cluster = cluster_tag(cut.cluster_id());

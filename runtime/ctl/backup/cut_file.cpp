@@ -1,7 +1,7 @@
 #include <troupe/runtime/ctl/backup/cut_file.hpp>
 
 #include <troupe/cluster/entity/format/ordered_keys.hpp>
-#include <troupe/runtime/ctl/backup/sha256.hpp>
+#include <troupe/runtime/ctl/store/sha256.hpp>
 #include <troupe/runtime/log/crc32c.hpp>
 
 namespace troupe::ctl {
@@ -24,17 +24,22 @@ bool is_consistent(const proto::ChainCut& cut, std::uint64_t data_bytes) {
 
 } // namespace
 
-cut_reader::cut_reader(backup_store& store, stored_file file)
-    : store_(store), file_(std::move(file)) {
-  constexpr std::uint64_t small_bytes = 8u << 20;
-  if (store.is_remote() && file_.bytes <= small_bytes)
-    contents_ = store.read(file_.name, 0, file_.bytes);
+cut_reader::cut_reader(backup_store& store, stored_file file, purpose why)
+    : store_(store), file_(std::move(file)), end_offset_(file_.bytes) {
+  constexpr std::uint64_t small_bytes = 8u << 20, index_bytes = 64u << 10;
+  if (!store.is_remote())
+    return;
+  end_offset_ = why == purpose::data && file_.bytes <= small_bytes
+                    ? 0
+                    : file_.bytes - std::min(file_.bytes, index_bytes);
+  end_ = store.read(file_.name, end_offset_, file_.bytes - end_offset_);
 }
 
 std::string cut_reader::read(std::uint64_t offset, std::uint64_t bytes) const {
-  return contents_ ? contents_->substr(
-             std::min<std::uint64_t>(offset, contents_->size()), bytes)
-                   : store_.read(file_.name, offset, bytes);
+  if (offset < end_offset_)
+    return store_.read(file_.name, offset, bytes);
+  return end_.substr(std::min<std::uint64_t>(offset - end_offset_, end_.size()),
+                     bytes);
 }
 
 cut_index cut_reader::index() const {

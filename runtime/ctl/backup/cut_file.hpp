@@ -1,7 +1,6 @@
 #pragma once
 
 #include <mutex>
-#include <optional>
 
 #include <troupe/runtime/ctl/backup/saved_cut.hpp>
 #include <troupe/runtime/ctl/store/backup_store.hpp>
@@ -16,19 +15,23 @@ struct cut_index {
   std::uint64_t file_bytes = 0;
 };
 
-/// Reads one such file. From object storage, it fetches a small one at once.
+/// Reads one such file. From object storage, it fetches a small one at once,
+/// and of any other the end.
 ///
 /// Errors: throws `failure`, naming the file.
 class cut_reader {
 public:
-  cut_reader(backup_store& store, stored_file file);
+  enum class purpose { index, data };
+
+  cut_reader(backup_store& store, stored_file file,
+             purpose why = purpose::index);
 
   cut_index index() const;
   std::string block(std::uint64_t offset, std::uint32_t bytes,
                     std::uint32_t checksum) const;
   /// Null unless the file was fetched.
   const std::string* contents() const {
-    return contents_ ? &*contents_ : nullptr;
+    return !end_.empty() && end_offset_ == 0 ? &end_ : nullptr;
   }
 
 private:
@@ -36,7 +39,8 @@ private:
 
   backup_store& store_;
   const stored_file file_;
-  std::optional<std::string> contents_;
+  std::uint64_t end_offset_; // of what was fetched
+  std::string end_;
 };
 
 /// Returns the block if it is intact, and otherwise throws `failure`.

@@ -30,6 +30,7 @@ public:
     end_ += contents.size();
   }
 
+  bool has(std::size_t file) const { return starts_.contains(file); }
   std::optional<std::string> read(std::size_t file, std::uint64_t offset,
                                   std::uint32_t bytes) const {
     auto start = starts_.find(file);

@@ -16,6 +16,8 @@ struct saved_cut {
   /// Reads a partition's KeptState. Throws `failure`, naming the file, at the
   /// latest after the last piece.
   std::function<void(int region, int partition, const piece_sink&)> read;
+  /// So many partitions are worth reading at once.
+  std::size_t readers = 1;
 
   std::uint64_t partitions() const;
   std::uint64_t bytes() const;

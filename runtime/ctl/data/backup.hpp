@@ -28,7 +28,11 @@ struct pruned {
   std::size_t cuts = 0;
   std::uint64_t bytes = 0;
   std::uint64_t from_ms = 0; // the time of the oldest full cut that is needed
+  bool are_kept = false;     // by the store, as old versions
 };
+inline constexpr auto kept_versions_text =
+    "the bucket has versioning, so it keeps the pruned cuts with any erased "
+    "data in them; add a lifecycle rule with NoncurrentVersionExpiration";
 /// Deletes the cuts that no restore to this time or a later one needs. It first
 /// checks the cut for that time.
 pruned prune_before(const cluster_chains& chains, std::uint64_t time_ms);

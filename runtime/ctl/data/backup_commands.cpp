@@ -8,6 +8,7 @@
 #include <troupe/runtime/ctl/disk/entity_checks.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/ctl/output/utc_text.hpp>
+#include <troupe/runtime/ctl/output/warn.hpp>
 
 namespace troupe::ctl {
 
@@ -20,6 +21,7 @@ struct backup_arguments {
   std::optional<std::chrono::milliseconds> kept_span;
   bool lists_all = false;
   bool accepts_earlier = false;
+  bool accepts_incomplete = false;
   follow_options follow;
   restore_options restore;
 };
@@ -122,6 +124,11 @@ void run_restore(session& with, const backup_arguments& args) {
     throw failure{exit_code::refused, cut.shortfall,
                   "nothing was loaded; to restore that earlier cut, add "
                   "--accept-earlier"};
+  if (!flaws.empty() && !args.accepts_incomplete)
+    throw failure{exit_code::refused,
+                  list_of(flaws) + ": " + incomplete_copy_hint,
+                  "nothing was loaded; to restore what the backup has, add "
+                  "--accept-incomplete"};
   auto& notices = cut.notices;
   if (!cut.shortfall.empty())
     notices.push_back(cut.shortfall);
@@ -136,7 +143,8 @@ void run_restore(session& with, const backup_arguments& args) {
 
 // A row stands for cuts between which any time can be restored, unless all are
 // listed.
-std::optional<failure> add_rows(const backup_chain& chain,
+std::optional<failure> add_rows(const backup_folder& folder,
+                                const backup_chain& chain,
                                 const timeline& times, bool lists_all,
                                 json& rows) {
   std::optional<std::size_t> previous;
@@ -161,6 +169,8 @@ std::optional<failure> add_rows(const backup_chain& chain,
     row["until"] = time;
     row["file"] = cut.file();
     row["bytes"] = number_of(row, "bytes") + chain.sizes[at];
+    if (auto& archive = folder.archive_of(cut.file()); !archive.empty())
+      row["archived"] = archive;
     previous = at;
   });
 }
@@ -171,8 +181,8 @@ void run_list(session& with, const backup_arguments& args) {
   std::optional<failure> defect;
   for (auto& cluster : folder.clusters(args.choice.cluster))
     for (auto own = folder.chains_of(cluster); auto* chain : own.chains())
-      if (auto found =
-              add_rows(*chain, own.times_of(*chain), args.lists_all, rows);
+      if (auto found = add_rows(folder, *chain, own.times_of(*chain),
+                                args.lists_all, rows);
           !defect)
         defect = found;
   with.record(json{{"cuts", rows}}.dump(), [&](const json&) {
@@ -182,12 +192,17 @@ void run_list(session& with, const backup_arguments& args) {
       out.add({text_of(row, "first"), text_of(row, "last"),
                text_of(row, "from"), text_of(row, "until"),
                text_of(row, "bytes"), text_of(row, "cluster"),
-               row.value("false_time", false)  ? "false time"
-               : row.value("after_gap", false) ? "after a gap"
-                                               : "-",
+               row.contains("archived")
+                   ? "archived in " + text_of(row, "archived")
+               : row.value("false_time", false) ? "false time"
+               : row.value("after_gap", false)  ? "after a gap"
+                                                : "-",
                text_of(row, "file")});
     return out.text(with.colours());
   });
+  if (std::ranges::any_of(rows, [](auto& x) { return x.contains("archived"); }))
+    warn("before a restore can read archived files, get each back with aws "
+         "s3api restore-object");
   if (defect)
     throw failure{exit_code::refused, defect->what,
                   "the cuts that need this file are not listed"};
@@ -201,6 +216,8 @@ void run_prune(session& with, const backup_arguments& args) {
   auto done =
       prune_before(own, args.kept_span ? own.time_before_latest(*args.kept_span)
                                        : *args.choice.time_ms);
+  if (done.are_kept)
+    warn(kept_versions_text);
   json summary{{"cuts", done.cuts},
                {"bytes", done.bytes},
                {"from", exact_utc_text(done.from_ms)}};
@@ -276,7 +293,7 @@ void report_compaction(session& with, const kept_copies& kept) {
       "replies of transactions whose entities could not be checked");
   with.record(result.dump(), [&](const json&) -> std::string {
     if (lines.empty())
-      return "erased data is gone from all running nodes\n";
+      return "erased data is gone from all nodes\n";
     return "the files are compacted, but these were kept, and may have erased "
            "data:\n"
            + lines + "compact again when they have ended or expired\n";
@@ -350,6 +367,8 @@ void add_backup_commands(CLI::App& app, session& with) {
   add_cluster(x, args->choice);
   x->add_flag("--accept-earlier", args->accepts_earlier,
               "Also if the last cut is well before that time");
+  x->add_flag("--accept-incomplete", args->accepts_incomplete,
+              "Also if the backup lacks some of its records");
   x->add_flag("--hold", args->restore.holds,
               "Pause the entities' timers and effects");
   x->add_flag("--force", args->restore.is_forced,

@@ -1,4 +1,5 @@
 #include <future>
+#include <set>
 
 #include <troupe/runtime/ctl/backup/backup_files.hpp>
 #include <troupe/runtime/ctl/backup/chain_folder.hpp>
@@ -28,14 +29,20 @@ void refuse_single_backup(const backup_store& store,
                            "give the chain a new directory"}};
 }
 
+using listing = std::optional<std::vector<stored_file>>;
+
 // A wrong location or credential ends the command, but an outage does not.
-void claim(backup_store& store) try {
+listing claim(backup_store& store) try {
   store.prepare();
-  refuse_single_backup(store, store.list());
+  auto files = store.list();
+  refuse_single_backup(store, files);
   store.lock();
+  // An earlier follower may have written until this one got the lock.
+  return store.is_remote() ? listing{std::move(files)} : std::nullopt;
 } catch (const failure& error) {
   if (error.code != exit_code::unreachable)
     throw;
+  return std::nullopt;
 }
 
 class chain_follower {
@@ -44,16 +51,18 @@ public:
       : with_(with),
         options_(options),
         store_(std::move(store)),
-        needs_full_(options.begins_full) {}
+        needs_full_(options.begins_full),
+        first_listing_(claim(*store_)) {}
 
   void add_cut() {
-    check_cluster();
+    check_cluster(std::exchange(first_listing_, std::nullopt));
     if (!options_.is_once
         && is_due(pruned_at_, 60)) // the cut may need the room
       begin_pruning();
-    if (!needs_full_ && is_due(checked_at_, store_->is_remote() ? 60 : 1))
+    if (!needs_full_ && is_due(checked_at_, 1))
       check_presence();
     remote_cut cut{with_, true};
+    settle_doubts(cut);
     cluster_look now{std::chrono::floor<milliseconds>(
                          client::clock::now().time_since_epoch()),
                      cut.manifest().time_ms()};
@@ -63,8 +72,11 @@ public:
     if (records || name.follows_gap || name.follows_jump()
         || std::ranges::any_of(cut.partitions(), [&](auto& one) {
              return saved_entry(cut, one) != one.last();
-           }))
+           })) {
+      check_foundation();
+      name.is_full = needs_full_;
       write(cut, name);
+    }
     last_look_ = now;
     cut.saved();
     if (records) {
@@ -89,7 +101,7 @@ private:
     return !last || client::clock::now() - *last >= minutes * idle_interval;
   }
 
-  void check_cluster() {
+  void check_cluster(listing known) {
     auto status = with_.get("/v1/status");
     if (!status.value("quorum", false))
       throw failure{exit_code::refused,
@@ -101,12 +113,12 @@ private:
                + std::to_string(map_level_streams),
            "upgrade all nodes, then: troupectl upgrade finish"}};
     if (auto id = text_of(status, "cluster_id"); id != cluster_id_)
-      open_chain(id);
+      open_chain(id, known ? std::move(*known) : store_->list());
   }
 
   // After a restore or recovery the cluster has another id, and so a new chain.
-  void open_chain(const std::string& cluster_id) {
-    auto files = store_->list();
+  void open_chain(const std::string& cluster_id,
+                  const std::vector<stored_file>& files) {
     refuse_single_backup(*store_, files);
     auto all = chains_in(store_, files);
     cluster_chains own{all, cluster_tag(cluster_id)};
@@ -125,6 +137,8 @@ private:
                       const std::vector<stored_file>& files) try {
     auto next = end.name();
     ++next.number;
+    if (next.chain.empty() && store_->is_remote())
+      return; // without a lock, two followers would overwrite each other
     if (std::ranges::count(files, next.file(), &stored_file::name) > 0)
       return; // another chain has such numbers too
     last_ = end.name();
@@ -145,6 +159,30 @@ private:
     for (auto& name : series_)
       if (!std::ranges::binary_search(files, name, {}, &stored_file::name))
         return begin_anew(store_->path_of(name) + " is missing");
+  }
+
+  // The files in between are left to the listing, which takes longer.
+  void check_foundation() {
+    if (needs_full_)
+      return;
+    for (auto& name : std::set{series_.front(), series_.back()})
+      if (!store_->has(name))
+        return begin_anew(store_->path_of(name) + " is missing");
+  }
+
+  // A partition whose last entry is still that of the full cut has not changed
+  // in the cuts that were not read. Any other must be copied whole.
+  void settle_doubts(const remote_cut& cut) {
+    for (auto& one : cut.partitions())
+      if (auto saved = saved_entry(cut, one);
+          saved == one.last() && saved != replication::entry_id{})
+        state_
+            .regions[cut.manifest().regions(one.region).name()]
+                    [one.mark.partition()]
+            .is_doubtful = false;
+    for (auto& [name, partitions] : state_.regions)
+      std::erase_if(partitions,
+                    [](auto& one) { return one.second.is_doubtful; });
   }
 
   void begin_anew(const std::string& reason) {
@@ -259,7 +297,8 @@ private:
           try {
             auto all = chains_in(store, store->list());
             if (cluster_chains own{all, cluster}; !own.chains().empty())
-              prune_before(own, own.time_before_latest(span));
+              if (prune_before(own, own.time_before_latest(span)).are_kept)
+                warn(kept_versions_text);
           } catch (const failure& error) {
             if (is_once)
               throw;
@@ -276,6 +315,7 @@ private:
   std::vector<std::string> series_; // the files since the last full cut
   chain_state state_;
   bool needs_full_;
+  listing first_listing_;                 // only for the first attempt
   std::optional<cluster_look> last_look_; // that has found the chain up to date
   instant recorded_at_;
   instant checked_at_;
@@ -288,7 +328,6 @@ private:
 void follow_cluster(session& with, const store_ptr& store,
                     const follow_options& options) {
   stop_signal::install(options.is_once ? 1 : 0);
-  claim(*store);
   chain_follower follower{with, store, options};
   if (options.is_once) {
     follower.add_cut();

@@ -20,7 +20,7 @@ pruned prune_before(const cluster_chains& chains, std::uint64_t time_ms) {
   if (!files.empty())
     require_intact(kept->chain->open(base));
   for (auto& one : files) {
-    kept->chain->store->remove(one.name);
+    out.are_kept |= !kept->chain->store->remove(one.name);
     ++out.cuts;
     out.bytes += one.bytes;
   }

@@ -3,6 +3,7 @@
 #include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/entity/format/view_keys.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
+#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/held_work.hpp>
 #include <troupe/runtime/ctl/data/restored_feed.hpp>
@@ -92,25 +93,33 @@ private:
     throw;
   }
 
+  std::string mirror_notice(const std::string& region,
+                            const std::string& name) const {
+    auto start = "the destination of mirror " + name
+                 + " may have newer data than the backup: ";
+    auto rebuild = "run: troupectl views " + region + " --rebuild " + name;
+    if (cluster_.map().level() < map_level_stale_mirrors)
+      return start + "empty it, then " + rebuild;
+    return options_.holds ? start + "unless this is a rehearsal, " + rebuild
+                                + " --take-over"
+                          : start + "the mirror takes it over, and reloads it";
+  }
+
   void note_views(const std::string& region) try {
     auto report =
         with_.get("/v1/regions/" + http::percent_encode(region) + "/views");
     for (auto& one : rows_of(report, "views"))
       if (auto name = text_of(one, "name"); text_of(one, "kind") == "mirror")
-        notices_.push_back("the destination of mirror " + name
-                           + " may have newer data than the backup: "
-                           + (cluster_.map().level() < map_level_stale_mirrors
-                                  ? "empty it, then "
-                                  : "")
-                           + "run: troupectl views " + region + " --rebuild "
-                           + name);
+        notices_.push_back(mirror_notice(region, name));
       else if (text_of(one, "kind") == "migration"
                && text_of(one, "state") != "complete")
         notices_.push_back(
             "the migration " + name + " continues with the timers of " + region
             + "; to end it: troupectl views " + region + " --drop " + name);
   } catch (const failure&) { // this node does not know the entity type
-    notices_.push_back("if region " + region + " has mirrors, rebuild them");
+    notices_.push_back("if region " + region
+                       + " has mirrors, check them with: troupectl views "
+                       + region);
   }
 
   const region_record& region_at(int index) const {
@@ -341,18 +350,34 @@ private:
         });
   }
 
+  std::optional<std::string> read_if_small(int region, int partition) const {
+    if (files_.manifest.regions(region).files(partition).bytes() > 2u << 20)
+      return std::nullopt;
+    std::string state;
+    files_.read(region, partition, [&](auto piece) { state += piece; });
+    return state;
+  }
+
   void install_on(storage_client& lane, node_id node) {
+    std::vector<std::pair<int, int>> own; // regions and partitions
     for (int i = 0; i < plan_.targets_size(); ++i)
       for (int p = 0; p < plan_.targets(i).nodes_size(); ++p)
         if (plan_.targets(i).nodes(p) == node.value)
-          install(lane, node, i, p);
+          own.emplace_back(i, p);
+    read_ahead<std::optional<std::string>> states{
+        own.size(), files_.readers, [&](std::size_t index) {
+          return read_if_small(own[index].first, own[index].second);
+        }};
+    for (std::size_t index = 0; auto [region, p] : own)
+      install(lane, node, region, p, states.take(index++));
     while (lane.map().level() >= map_level_streams
            && !lane.ask(step::AWAIT_STORE, node).is_done())
       std::this_thread::sleep_for(std::chrono::milliseconds{200});
   }
 
   // The last piece leaves only after the file's checksum has been confirmed.
-  void install(storage_client& lane, node_id node, int region, int partition) {
+  void install(storage_client& lane, node_id node, int region, int partition,
+               const std::optional<std::string>& whole) {
     step request;
     auto& piece = *request.mutable_piece();
     piece.set_region(plan_.targets(region).region());
@@ -370,7 +395,7 @@ private:
     std::optional<work_hold> hold;
     if (options_.holds && saved.has_growth())
       hold.emplace();
-    files_.read(region, partition, [&](std::string_view bytes) {
+    auto add = [&](std::string_view bytes) {
       sent_bytes_ += bytes.size();
       if (hold)
         hold->read(bytes);
@@ -381,15 +406,17 @@ private:
         send(false);
       }
       unsent += bytes;
-    });
+    };
+    whole ? add(*whole) : files_.read(region, partition, add);
     if (hold)
       unsent += hold->entry();
     if (saved.has_growth() && cluster_.map().level() >= map_level_stale_mirrors)
       storage::put_entry(unsent,
                          std::string{entities::list_header}
-                             + entities::joined_fields(entities::table::meta,
-                                                       entities::restored_key,
-                                                       std::string_view{}));
+                             + entities::joined_fields(
+                                 entities::table::meta, entities::restored_key,
+                                 options_.holds ? std::string_view{}
+                                                : entities::restored_for_good));
     if (std::lock_guard guard{feeds_mutex_}; reader) {
       restored_feed paused{*reader, unsent};
       if (is_hosted(saved.name()))

@@ -1,3 +1,4 @@
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -10,10 +11,14 @@
 
 namespace troupe::ctl {
 
-// Returns the merged replies.
-static proto::StorageReply
-run_everywhere(storage_client& cluster, proto::StorageRequest::Step step,
-               const proto::StorageRequest& request) {
+// Returns the merged replies, and adds the members that it has missed.
+static proto::StorageReply run_everywhere(storage_client& cluster,
+                                          proto::StorageRequest::Step step,
+                                          const proto::StorageRequest& request,
+                                          std::set<std::string>& missed) {
+  for (auto& [id, node] : cluster.map().nodes())
+    if (node.is_member() && node.liveness != liveness::up && node.incarnation)
+      missed.insert(printable(node.name));
   proto::StorageReply all;
   for (auto busy = cluster.running_nodes(); !busy.empty();) {
     std::erase_if(busy, [&](node_id node) {
@@ -108,21 +113,18 @@ kept_copies compact_cluster(session& with, bool is_forced) {
   };
   step purge;
   kept_copies kept;
+  std::set<std::string> missed;
   // A split may have copied erased data into a partition that the step missed.
   for (std::size_t count = count_partitions(), covered = 0; covered != count;
        covered = std::exchange(count, count_partitions())) {
     with.progress("taking snapshots");
-    auto all = run_everywhere(cluster, step::SNAPSHOT, {});
+    auto all = run_everywhere(cluster, step::SNAPSHOT, {}, missed);
     *purge.mutable_marks() = all.marks();
     kept = kept_in(all);
   }
   with.progress("rewriting files");
-  run_everywhere(cluster, step::PURGE, purge);
+  run_everywhere(cluster, step::PURGE, purge, missed);
 
-  for (auto& [id, node] : cluster.map().nodes())
-    if (node.is_member() && node.liveness != liveness::up)
-      with.progress(printable(node.name)
-                    + " is not running, so its files are unchanged");
   std::map<region_id, std::set<partition_id>> compacted;
   for (auto& mark : purge.marks())
     compacted[region_id{mark.region()}].insert(mark.partition());
@@ -131,12 +133,23 @@ kept_copies compact_cluster(session& with, bool is_forced) {
     if (region.settings.durable()
         && compacted[id].size() < region.partitions.size())
       incomplete.push_back(region.settings.name);
-  if (!incomplete.empty())
-    throw failure{exit_code::refused,
-                  "old events remain in " + list_of(incomplete)
-                      + ", because some partitions took no snapshot",
-                  "all partitions must be running, and partition actors need a "
-                  "working on_save"};
+  std::string left, remedy;
+  if (!incomplete.empty()) {
+    left = "old events remain in " + list_of(incomplete)
+           + ", because some partitions took no snapshot";
+    remedy = "all partitions must be running, and partition actors need a "
+             "working on_save";
+  }
+  if (!missed.empty()) {
+    left += (left.empty() ? "" : "; ")
+            + ("erased data may remain on the nodes that are not running: "
+               + list_of({missed.begin(), missed.end()}));
+    remedy += std::string{remedy.empty() ? "" : "; "}
+              + "start those nodes and compact again, or forget them and wipe "
+                "their disks";
+  }
+  if (!left.empty())
+    throw failure{exit_code::refused, left, remedy};
   return kept;
 }
 

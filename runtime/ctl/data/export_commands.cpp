@@ -1,8 +1,8 @@
-#include <cstring>
 #include <iostream>
 
 #include <troupe/runtime/ctl/client/page_reader.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
+#include <troupe/runtime/ctl/data/export_output.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
@@ -21,6 +21,7 @@ struct transfer_arguments {
 void export_region(session& with, const transfer_arguments& args) {
   std::uint64_t messages = 0, effects = 0;
   page_reader pages{with, std::chrono::seconds{35}};
+  export_output out;
   for (json cursor = ""; cursor.is_string();) {
     auto page =
         pages.read(args.path("/export?cursor=") + cursor.get<std::string>());
@@ -29,17 +30,14 @@ void export_region(session& with, const transfer_arguments& args) {
     cursor = header.value("next", json{});
     messages += number_of(header, "omitted_messages");
     effects += number_of(header, "omitted_effects");
-    with.write(std::string_view{page}.substr(records));
-    if (std::ferror(stdout) != 0)
-      throw failure{exit_code::refused,
-                    std::string{"the export is incomplete: "}
-                        + std::strerror(errno)};
+    out.add(std::string_view{page}.substr(records));
   }
+  pages.finish("the export");
+  out.finish();
   if (messages + effects > 0)
     std::cerr << "warning: the export omits " << messages
               << " pending messages and " << effects
               << " unfinished effects; a backup would include them\n";
-  pages.finish("the export");
 }
 
 } // namespace

@@ -1,15 +1,21 @@
 #include <troupe/runtime/ctl/data/record_input.hpp>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cstring>
 #include <vector>
 
 #include <zlib.h>
 
+#include <troupe/runtime/ctl/data/export_output.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
 
 namespace troupe::ctl {
 
 static constexpr std::string_view json_blanks = " \t\r\n";
+static constexpr auto incomplete_export_text =
+    "is from an export that has failed or was interrupted";
 
 record_input::record_input(std::string path)
     : path_(std::move(path)),
@@ -29,6 +35,20 @@ record_input::record_input(std::string path)
   if (start.starts_with('[') || start.starts_with("{\n")
       || start.starts_with("{\r\n"))
     layout_ = layout::objects;
+  check_end();
+}
+
+// A pipe has no size, and is refused only when it gets that far.
+void record_input::check_end() const {
+  struct stat status {};
+  ::fstat(::fileno(file_.get()), &status);
+  std::string end(std::min<off_t>(status.st_size, 4096), '\0');
+  if (::pread(::fileno(file_.get()), end.data(), end.size(),
+              status.st_size - std::ssize(end))
+          > 0
+      && ('\n' + end).contains('\n' + std::string{incomplete_export_line}))
+    refuse(incomplete_export_text, "nothing was imported; export it again, or "
+                                   "remove its last line to import this part");
 }
 
 void record_input::refuse(const std::string& why,
@@ -90,7 +110,12 @@ void record_input::check_size(const std::string& record) const {
 bool record_input::next(std::string& record) {
   record.clear();
   ++number_;
-  return has_lines() ? next_line(record) : next_object(record);
+  bool has_record = has_lines() ? next_line(record) : next_object(record);
+  if (record.starts_with(incomplete_export_line))
+    refuse(incomplete_export_text, "some records before line "
+                                       + std::to_string(number_)
+                                       + " may be stored; export it again");
+  return has_record;
 }
 
 bool record_input::next_line(std::string& record) {

@@ -30,6 +30,7 @@ private:
   /// False at the end of the file.
   bool fill();
   void unpack();
+  void check_end() const;
   bool next_line(std::string& record);
   bool next_object(std::string& record);
   void check_size(const std::string& record) const;

@@ -5,6 +5,7 @@
 #include <troupe/cluster/entity/store/audit.hpp>
 #include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/proto/keep.pb.h>
+#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/disk_refusals.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
 #include <troupe/runtime/store/rocks/rocks_store.hpp>
@@ -42,18 +43,24 @@ audit_state(partition_id partition,
 }
 
 std::vector<std::string> audit_backup(const saved_cut& files) {
+  std::vector<std::pair<int, int>> all; // regions and partitions
+  for (int region = 0; region < files.manifest.regions_size(); ++region)
+    for (int p = 0; p < files.manifest.regions(region).files_size(); ++p)
+      all.emplace_back(region, p);
+  read_ahead<std::string> flaws{
+      all.size(), files.readers, [&](std::size_t index) -> std::string {
+        auto [region, p] = all[index];
+        auto read = std::bind_front(std::cref(files.read), region, p);
+        if (files.manifest.regions(region).has_growth())
+          return audit_state(p, read);
+        read([](auto) {});
+        return {};
+      }};
   std::vector<std::string> found;
-  for (int number = 0; number < files.manifest.regions_size(); ++number) {
-    auto& region = files.manifest.regions(number);
-    for (int p = 0; p < region.files_size(); ++p)
-      if (!region.has_growth())
-        files.read(number, p, [](auto) {});
-      else if (auto flaw = audit_state(
-                   p, [&](auto& sink) { files.read(number, p, sink); });
-               !flaw.empty())
-        found.push_back("partition " + std::to_string(p) + " of region "
-                        + region.name() + ' ' + flaw);
-  }
+  for (std::size_t index = 0; auto [region, p] : all)
+    if (auto flaw = flaws.take(index++); !flaw.empty())
+      found.push_back("partition " + std::to_string(p) + " of region "
+                      + files.manifest.regions(region).name() + ' ' + flaw);
   return found;
 }
 

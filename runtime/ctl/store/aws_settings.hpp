@@ -2,20 +2,31 @@
 
 #include <string>
 
+/// What the variables `AWS_...` and the shared files of AWS's tools say.
+/// Reading throws `failure` for anything that would be understood otherwise
+/// than by the AWS CLI.
 namespace troupe::ctl {
 
-/// What the variables `AWS_...` and the shared files of AWS's tools say.
-struct aws_settings {
+struct aws_credentials {
   std::string key_id;
   std::string secret;
   std::string session_token;
+
+  /// Reads the files anew, so that renewed credentials take effect.
+  static aws_credentials read();
+  friend bool operator==(const aws_credentials&,
+                         const aws_credentials&) = default;
+};
+
+/// Where the requests for one bucket go.
+struct s3_location {
+  std::string scheme; // "http" only if the endpoint says so
+  std::string host;   // with the port, if there is one
+  std::string path;   // of the bucket; it is encoded, and ends with a slash
   std::string region;
-  std::string endpoint; // empty: that of AWS
   std::string ca_file;
 
-  /// Reads the files anew, so that rotated credentials take effect. Throws
-  /// `failure` without credentials.
-  static aws_settings read();
+  static s3_location read(const std::string& bucket);
 };
 
 } // namespace troupe::ctl

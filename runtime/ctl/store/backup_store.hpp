@@ -12,6 +12,8 @@ namespace troupe::ctl {
 struct stored_file {
   std::string name;
   std::uint64_t bytes = 0;
+  /// The storage class, if the service must first restore the file.
+  std::string archive{};
 };
 
 /// A folder of immutable files, on this machine or in object storage.
@@ -41,6 +43,7 @@ public:
 
   /// Sorted by name.
   virtual std::vector<stored_file> list() = 0;
+  virtual bool has(const std::string& name) = 0;
   /// Returns fewer bytes at the end of the file.
   virtual std::string read(const std::string& name, std::uint64_t offset,
                            std::uint64_t bytes) = 0;
@@ -52,8 +55,8 @@ public:
   virtual std::unique_ptr<writer> create(const std::string& name) = 0;
   /// All committed files survive a power cut from now on.
   virtual void sync() {}
-  /// A missing file is no error.
-  virtual void remove(const std::string& name) = 0;
+  /// A missing file is no error. False: the store keeps it as an old version.
+  virtual bool remove(const std::string& name) = 0;
 
 private:
   const std::string location_;

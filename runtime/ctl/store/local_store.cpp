@@ -47,6 +47,11 @@ public:
     return all;
   }
 
+  bool has(const std::string& name) override {
+    std::error_code error; // writing reports any other
+    return std::filesystem::exists(path_of(name), error) || error;
+  }
+
   std::string read(const std::string& name, std::uint64_t offset,
                    std::uint64_t bytes) override {
     auto path = path_of(name);
@@ -79,10 +84,11 @@ public:
 
   void sync() override { check(disk::sync_directory(files_, location())); }
 
-  void remove(const std::string& name) override {
+  bool remove(const std::string& name) override {
     if (auto error = files_.unlink(path_of(name));
         error != 0 && error != -ENOENT)
       refuse(disk::failed_call("unlink", path_of(name), error));
+    return true;
   }
 
 private:

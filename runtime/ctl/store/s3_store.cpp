@@ -10,12 +10,22 @@ namespace troupe::ctl {
 
 namespace {
 
+using header_map = std::map<std::string, std::string>;
+
+// Unlike a read, this needs no further permission and works in an archive.
+bool has_object(s3_client& client, const std::string& key) {
+  auto page = client.send(
+      {.method = "GET",
+       .query = {{"list-type", "2"}, {"max-keys", "1"}, {"prefix", key}},
+       .result = "ListBucketResult"});
+  return page.result.get("Contents.Key", "") == key;
+}
+
 /// Uploads a small file at once, and a large one in parts. One part is sent
 /// while the next is filled.
 class s3_writer final : public backup_store::writer {
 public:
-  s3_writer(const s3_client& client, std::string key,
-            std::vector<std::string> headers)
+  s3_writer(s3_client& client, std::string key, header_map headers)
       : client_(client), key_(std::move(key)), headers_(std::move(headers)) {}
 
   // The service would keep the parts, and charge for them.
@@ -47,12 +57,17 @@ public:
     await_part();
     auto list =
         "<CompleteMultipartUpload>" + parts_ + "</CompleteMultipartUpload>";
-    auto answer = client_.send(
-        {"POST", key_, {{"uploadId", upload_}}, {}, list, "NoSuchUpload"});
+    auto answer = client_.send({.method = "POST",
+                                .key = key_,
+                                .query = {{"uploadId", upload_}},
+                                .body = list,
+                                .tolerated = "NoSuchUpload",
+                                .result = "CompleteMultipartUploadResult"});
     upload_.clear();
-    if (!answer.error
-             .empty()) // unless an earlier attempt has succeeded, this fails
-      client_.send({"GET", key_, {}, {"Range: bytes=0-0"}});
+    // An earlier attempt may have succeeded.
+    if (!answer.error.empty() && !has_object(client_, key_))
+      throw failure{exit_code::refused,
+                    "the service has lost the upload of " + key_};
   }
 
 private:
@@ -64,9 +79,13 @@ private:
 
   void send_part() {
     if (upload_.empty())
-      upload_ = client_.send({"POST", key_, {{"uploads", ""}}, headers_})
-                    .xml()
-                    .get("InitiateMultipartUploadResult.UploadId", "");
+      upload_ = client_
+                    .send({.method = "POST",
+                           .key = key_,
+                           .query = {{"uploads", ""}},
+                           .headers = headers_,
+                           .result = "InitiateMultipartUploadResult"})
+                    .result.get("UploadId", "");
     if (upload_.empty())
       throw failure{exit_code::refused,
                     "the service has not begun the upload of " + key_};
@@ -93,9 +112,9 @@ private:
       parts_ += sending_.get();
   }
 
-  const s3_client& client_;
+  s3_client& client_;
   const std::string key_;
-  const std::vector<std::string> headers_;
+  const header_map headers_;
   std::string upload_; // its id, while it is open
   std::string filling_;
   std::string sent_;
@@ -112,10 +131,9 @@ public:
         client_(std::move(bucket), options.patience),
         prefix_(std::move(prefix)) {
     if (!options.encryption.empty())
-      headers_.push_back("x-amz-server-side-encryption: " + options.encryption);
+      headers_["x-amz-server-side-encryption"] = options.encryption;
     if (!options.kms_key.empty())
-      headers_.push_back("x-amz-server-side-encryption-aws-kms-key-id: "
-                         + options.kms_key);
+      headers_["x-amz-server-side-encryption-aws-kms-key-id"] = options.kms_key;
   }
 
   bool is_remote() const override { return true; }
@@ -123,17 +141,17 @@ public:
   std::vector<stored_file> list() override {
     std::vector<stored_file> all;
     s3_request request{
-        "GET",
-        "",
-        {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix_}}};
+        .method = "GET",
+        .query = {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix_}},
+        .result = "ListBucketResult"};
     for (;;) {
-      auto page =
-          client_.send(request).xml().get_child("ListBucketResult", no_page_);
+      auto page = client_.send(request).result;
       for (auto& [tag, one] : page)
-        if (auto key = one.get("Key", "");
+        if (auto key = one.get("Key", ""), kind = one.get("StorageClass", "");
             tag == "Contents" && key.size() > prefix_.size())
           all.push_back(
-              {key.substr(prefix_.size()), one.get<std::uint64_t>("Size", 0)});
+              {key.substr(prefix_.size()), one.get<std::uint64_t>("Size", 0),
+               kind == "GLACIER" || kind == "DEEP_ARCHIVE" ? kind : ""});
       if (page.get("IsTruncated", "") == "false")
         break;
       auto next = page.get("NextContinuationToken", "");
@@ -148,14 +166,18 @@ public:
     return all;
   }
 
+  bool has(const std::string& name) override {
+    return has_object(client_, prefix_ + name);
+  }
+
   std::string read(const std::string& name, std::uint64_t offset,
                    std::uint64_t bytes) override {
     if (bytes == 0)
       return {};
-    auto range = "Range: bytes=" + std::to_string(offset) + '-'
+    auto range = "bytes=" + std::to_string(offset) + '-'
                  + std::to_string(offset + bytes - 1);
-    auto answer =
-        client_.send({"GET", prefix_ + name, {}, {range}, {}, "InvalidRange"});
+    auto answer = client_.send(
+        {"GET", prefix_ + name, {}, {{"range", range}}, {}, "InvalidRange"});
     if (answer.status == 200) // it has the whole file
       return answer.body.substr(
           std::min<std::uint64_t>(offset, answer.body.size()), bytes);
@@ -166,15 +188,15 @@ public:
     return std::make_unique<s3_writer>(client_, prefix_ + name, headers_);
   }
 
-  void remove(const std::string& name) override {
-    client_.send({"DELETE", prefix_ + name, {}, {}, {}, "NoSuchKey"});
+  bool remove(const std::string& name) override {
+    return !client_.send({"DELETE", prefix_ + name, {}, {}, {}, "NoSuchKey"})
+                .has_delete_marker;
   }
 
 private:
-  const s3_client client_;
+  s3_client client_;
   const std::string prefix_; // empty, or it ends with a slash
-  const boost::property_tree::ptree no_page_;
-  std::vector<std::string> headers_; // of each new file
+  header_map headers_;       // of each new file
 };
 
 } // namespace
@@ -192,10 +214,6 @@ store_ptr open_s3_store(const std::string& url, const store_options& options) {
                   "AWS_ENDPOINT_URL"};
   if (std::ranges::any_of(options.kms_key, [](char c) { return c <= ' '; }))
     throw failure{exit_code::usage, "the KMS key has a space or a line end"};
-  if (!options.kms_key.empty() && !s3_client::signs_all_headers())
-    throw failure{
-        exit_code::usage, "--sse-kms-key needs libcurl 8.10 or later",
-        "make the key the bucket's default, and omit --sse and --sse-kms-key"};
   return std::make_shared<s3_store>(url, bucket, path.substr(bucket.size() + 1),
                                     options);
 }

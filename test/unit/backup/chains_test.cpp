@@ -311,4 +311,23 @@ TEST_CASE("chains: the listing alone finds a time in a week",
   CHECK(store->requests == 1);
 }
 
+TEST_CASE("chains: a follower reads only the latest increments of a remote one",
+          "[unit][backup]") {
+  auto store = std::make_shared<memory_store>(true);
+  cluster_history history{*store, own_id, 200h};
+  history.begin_chain(false);
+  for (int n = 0; n < 300; ++n)
+    history.add_cut(false);
+  backup_folder folder{store};
+  auto& chain = folder.chains().at(0);
+  auto whole = chain.state_at(299);
+  store->requests = 0;
+  auto brief = chain.state_at(299, 10);
+  CHECK(store->requests == 12);
+  CHECK(brief.newest.digest == whole.newest.digest);
+  CHECK(brief.added_bytes == whole.added_bytes);
+  CHECK(brief.added_blocks == whole.added_blocks);
+  CHECK(brief.full_time_ms == whole.full_time_ms);
+}
+
 } // namespace troupe::test

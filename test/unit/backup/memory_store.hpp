@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <map>
 
 #include <troupe/runtime/ctl/store/backup_store.hpp>
@@ -12,7 +13,7 @@ public:
       : backup_store("folder"), is_remote_(is_remote) {}
 
   std::map<std::string, std::string> files;
-  std::size_t requests = 0;
+  std::atomic<std::size_t> requests{0};
 
   bool is_remote() const override { return is_remote_; }
 
@@ -35,7 +36,11 @@ public:
     return std::make_unique<memory_writer>(files[name]);
   }
 
-  void remove(const std::string& name) override { files.erase(name); }
+  bool has(const std::string& name) override { return files.contains(name); }
+  bool remove(const std::string& name) override {
+    files.erase(name);
+    return true;
+  }
 
 private:
   class memory_writer final : public writer {
