@@ -162,10 +162,13 @@ void coordinator_actor::follow_releases_and_losses() {
   auto& map = core_->map();
   plane_.set_releases(core_->config().release, map.lowest_release());
   for (auto& [id, region] : map.regions())
-    if (auto* known = region.settings.entities
-                          ? plane_.find(region.settings.name)
-                          : nullptr)
-      known->rewound_at = region.rewound_at.value;
+    if (region.rewound_at != log_index{})
+      follow_losses(region);
+}
+
+void coordinator_actor::follow_losses(const region_record& region) {
+  if (auto* known = plane_.find(region.settings.name))
+    known->rewound_at = region.rewound_at.value;
 }
 
 void coordinator_actor::perform() {
@@ -426,7 +429,7 @@ void coordinator_actor::on(const region_changed& x) {
   plane_.region_known(x.region, region->settings.name,
                       region->settings.partitions, region->settings.durable(),
                       region->growth);
-  plane_.find(region->settings.name)->rewound_at = region->rewound_at.value;
+  follow_losses(*region);
   if (region->settings.entities)
     wake_splitting(*region);
   if (auto here = hosted_.find(region->settings.name); here != hosted_.end()) {

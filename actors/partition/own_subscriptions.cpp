@@ -63,6 +63,7 @@ struct own_subscriptions::member : request_type_name, topics::subscription {
   bool has_skipped = false;
   bool is_ready = false; // it is in `ready_`, or waits for its key's turn
   bool is_removed = false;
+  bool is_resting = false; // after a failure; its timer makes it ready
 };
 
 own_subscriptions::own_subscriptions(partition_runtime& self,
@@ -391,7 +392,7 @@ bool own_subscriptions::deliver_next() {
 
 // An item leaves its backlog only when its handler runs. [INV-TOPIC-6]
 void own_subscriptions::run(const member_ptr& one) {
-  if (one->is_removed)
+  if (one->is_removed || one->is_resting)
     return;
   one->is_ready = false;
   if (self_.life.state() != life_state::running)
@@ -440,9 +441,9 @@ void own_subscriptions::handler_failed(const std::string& name) {
 // fails each time. [INV-TOPIC-2]
 void own_subscriptions::skip_after_failure(const member_ptr& one) {
   clear_backlog(*one);
-  one->has_skipped = one->is_ready = true;
+  one->has_skipped = one->is_ready = one->is_resting = true;
   self_.mailbox.post_after(std::chrono::seconds{1}, [this, one] {
-    one->is_ready = false;
+    one->is_ready = one->is_resting = false;
     if (!one->is_removed)
       make_ready(*one);
   });

@@ -2,9 +2,14 @@
 
 #include <caf/detail/scope_guard.hpp>
 
+#include <troupe/proto/view.pb.h>
+
 namespace troupe {
 
 using entities::mirror_result;
+
+static_assert(static_cast<int>(mirror_guard::claim::any)
+              == proto::MirrorGuard::Claim_MAX);
 
 static thread_local mirror_guard* running_guard = nullptr;
 
@@ -18,22 +23,19 @@ mirror_guard* mirror_guard::current() {
   return running_guard;
 }
 
-std::string mirror_guard::checkpoint(std::string_view destination) {
-  if (auto found = before_.all.find(destination); found != before_.all.end())
-    return found->second;
-  if (before_.all.empty())
-    return {};
-  set_checkpoint(destination, {}); // or the reload would never get past this
-  throw destination_behind{};
+std::string mirror_guard::checkpoint(std::string_view destination) const {
+  auto found = before_.all.find(destination);
+  return found == before_.all.end() ? "" : found->second;
 }
 
 void mirror_guard::set_checkpoint(std::string_view destination,
                                   std::string value) {
   constexpr std::size_t bytes_max = 4096, destinations_max = 64;
-  if (destination.size() + value.size() > bytes_max
-      || (after_.all.size() == destinations_max
-          && !after_.all.contains(destination)))
-    throw std::length_error{"a mirror may have 64 checkpoints of 4 KiB"};
+  if (destination.size() + value.size() > bytes_max)
+    throw std::length_error{"a mirror's checkpoint may have at most 4 KiB"};
+  if (after_.all.size() == destinations_max
+      && !after_.all.contains(destination))
+    after_.all.erase(after_.all.begin());
   after_.all[std::string{destination}] = std::move(value);
 }
 
@@ -50,7 +52,7 @@ std::string mirror_guard::run(const entities::mirror_header& header,
   } catch (const destination_taken& error) {
     return result_text(mirror_result::taken, error.what());
   } catch (const destination_behind&) {
-    guard.after_.reset();
+    guard.after_.all.clear();
     result = result_text(mirror_result::behind);
   }
   if (guard.after_.all == guard.before_.all)

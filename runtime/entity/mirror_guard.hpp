@@ -46,11 +46,13 @@ public:
   std::string_view lineage() const { return header_.lineage; }
   claim may_take() const { return claim{header_.claim}; }
 
-  /// As it was set in the last successful call; empty if there is none. Throws
-  /// `destination_behind` if only other destinations have had the earlier rows.
-  std::string checkpoint(std::string_view destination);
+  /// By destination, as the earlier successful calls have set them.
+  const auto& checkpoints() const { return before_.all; }
+  /// Empty if there is none.
+  std::string checkpoint(std::string_view destination) const;
   /// From now on, the function also gets regular batches without rows, so that
-  /// it can check. A name and its value may have 4 KiB.
+  /// it can check. A name and its value may have 4 KiB. Beyond 64 destinations,
+  /// another one is forgotten.
   void set_checkpoint(std::string_view destination, std::string value);
 
   /// For troupe: runs a call with this guard, and returns its encoded result.

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include <caf/detail/scope_guard.hpp>
 #include <libpq-fe.h>
 
 #include <troupe/cluster/map/partitioning.hpp>
@@ -16,6 +17,10 @@ namespace troupe::postgres {
 namespace {
 
 using result_ptr = std::unique_ptr<PGresult, void (*)(PGresult*)>;
+
+// It has 42 bits until the year 2109.
+const std::string server_time_ms =
+    "(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 
 std::string one_line(std::string_view text) {
   std::string line;
@@ -53,9 +58,10 @@ bool server_error::keeps_connection() const {
 
 // -- one connection -----------------------------------------------------------
 
-connection::connection(const connection_settings& settings, std::string tag)
+connection::connection(const connection_settings& settings,
+                       std::int64_t lock_base)
     : timeout_(settings.timeout),
-      tag_(std::move(tag)),
+      lock_base_(lock_base),
       handle_(settings.connect(), PQfinish) {
   if (PQstatus(handle_.get()) != CONNECTION_OK
       || PQsetnonblocking(handle_.get(), 1) != 0
@@ -78,7 +84,7 @@ void connection::send(const statement& request) {
     lengths.push_back(static_cast<int>(one.value.size()));
     formats.push_back(one.is_binary);
   }
-  if (PQsendQueryParams(handle_.get(), (tag_ + request.sql).c_str(),
+  if (PQsendQueryParams(handle_.get(), request.sql.c_str(),
                         static_cast<int>(values.size()), nullptr, values.data(),
                         lengths.data(), formats.data(), 0)
       != 1)
@@ -109,8 +115,10 @@ void connection::await_result(clock::time_point deadline) {
 // The server gives up first, except in a commit.
 std::vector<std::string> connection::run(const statement& request) {
   auto deadline = clock::now() + timeout_ + std::chrono::seconds{1};
-  send({"SELECT set_config('statement_timeout', $1, true)",
-        {{std::to_string(timeout_.count())}}});
+  send({"SELECT set_config('statement_timeout', $1, true),"
+        " pg_advisory_xact_lock_shared($2::bigint + "
+            + server_time_ms + ')',
+        {{std::to_string(timeout_.count())}, {std::to_string(lock_base_)}}});
   send(request);
   if (PQpipelineSync(handle_.get()) != 1)
     fail();
@@ -142,8 +150,9 @@ std::vector<std::string> connection::run(const statement& request) {
 connection_pool::connection_pool(connection_settings settings,
                                  std::string_view table)
     : settings_(std::move(settings)),
-      tag_(std::format("/* troupe {:x} {} */ ", hash_of(table),
-                       settings_.timeout)) {
+      lock_base_(static_cast<std::int64_t>(
+          hash_of(std::format("{} {}", table, settings_.timeout))
+          >> 43 << 42)) {
 }
 
 std::optional<connection> connection_pool::take_idle() {
@@ -168,6 +177,9 @@ void connection_pool::close_idle() {
 
 // The server may have closed an idle connection, or stopped being the primary.
 std::vector<std::string> connection_pool::run(const statement& request) {
+  free_connections_.acquire();
+  auto end =
+      caf::detail::make_scope_guard([this] { free_connections_.release(); });
   if (auto idle = take_idle()) {
     auto soon = clock::now() + std::chrono::seconds{1};
     try {
@@ -185,7 +197,7 @@ std::vector<std::string> connection_pool::run(const statement& request) {
 std::vector<std::string> connection_pool::run_on_new(const statement& request) {
   bool is_trial = begin_attempt();
   try {
-    connection fresh{settings_, tag_};
+    connection fresh{settings_, lock_base_};
     end_abandoned(fresh);
     auto row = run_on(std::move(fresh), request);
     end_attempt(is_trial, nullptr);
@@ -200,12 +212,18 @@ std::vector<std::string> connection_pool::run_on_new(const statement& request) {
 // does not notice a closed connection. Nobody counts on such a commit.
 void connection_pool::end_abandoned(connection& fresh) const {
   auto each = [&](const std::string& what) {
+    constexpr std::chrono::milliseconds age_max = std::chrono::days{30};
     return fresh.run(
-        {"SELECT count(" + what
-             + ") FROM pg_stat_activity WHERE usename = session_user"
-               " AND pid <> pg_backend_pid() AND strpos(query, $1) = 1 AND "
-               "xact_start < clock_timestamp() - $2::int * interval '1 ms'",
-         {{tag_}, {std::to_string(settings_.timeout.count())}}});
+        {std::format(
+             "SELECT count({}) FROM pg_locks WHERE locktype = 'advisory'"
+             " AND mode = 'ShareLock' AND objsubid = 1 AND database ="
+             " (SELECT oid FROM pg_database"
+             " WHERE datname = current_database())"
+             " AND (classid::bigint << 32 | objid::bigint)"
+             " BETWEEN $1::bigint + {} AND $2::bigint + {}",
+             what, server_time_ms, server_time_ms),
+         {{std::to_string(lock_base_ - age_max.count())},
+          {std::to_string(lock_base_ - settings_.timeout.count())}}});
   };
   if (each("pid").at(0) == "0")
     return;

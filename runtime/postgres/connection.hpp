@@ -3,6 +3,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <semaphore>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -40,8 +41,9 @@ struct server_error : std::runtime_error {
 /// Threads: one at a time.
 class connection {
 public:
-  /// Each statement begins with the `tag`.
-  connection(const connection_settings& settings, std::string tag);
+  /// Each transaction shares an advisory lock, whose key is `lock_base` plus
+  /// its start in milliseconds.
+  connection(const connection_settings& settings, std::int64_t lock_base);
 
   /// Returns the values of the first row, if there is one.
   std::vector<std::string> run(const statement& request);
@@ -54,7 +56,7 @@ private:
   [[noreturn]] void fail() const;
 
   std::chrono::milliseconds timeout_;
-  std::string tag_;
+  std::int64_t lock_base_;
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> handle_;
 };
 
@@ -65,6 +67,9 @@ private:
 /// Threads: any.
 class connection_pool {
 public:
+  /// Further threads wait.
+  static constexpr std::ptrdiff_t connections_max = 6;
+
   /// The pools of one `table` end each other's abandoned statements.
   connection_pool(connection_settings settings, std::string_view table);
 
@@ -85,8 +90,9 @@ private:
   void close_idle();
 
   const connection_settings settings_;
-  const std::string tag_; // a comment that begins each statement
-  std::mutex mutex_;      // guards the rest
+  const std::int64_t lock_base_;
+  std::counting_semaphore<> free_connections_{connections_max};
+  std::mutex mutex_; // guards the rest
   std::vector<connection> idle_;
   // Of the current outage.
   unsigned failures_ = 0;

@@ -3,6 +3,7 @@
 #include <format>
 
 #include <troupe/cluster/map/partitioning.hpp>
+#include <troupe/runtime/postgres/table_names.hpp>
 
 namespace troupe::postgres {
 
@@ -55,8 +56,28 @@ statement guarded(const std::string& table, guarded_table::change request,
 
 } // namespace
 
+guarded_table::guarded_table(const std::string& connection,
+                             std::chrono::milliseconds timeout,
+                             std::string name)
+    : pool_({connection, timeout}, name),
+      name_(std::move(name)),
+      destination_(table_names::of_process().add(name_, connection)) {
+}
+
+// If the program no longer has any table that got the earlier rows, this one
+// replaces them, and lacks those rows.
+std::string guarded_table::checkpoint_in(const mirror_guard& guard) const {
+  auto& all = guard.checkpoints();
+  if (!all.empty() && std::ranges::none_of(all, [](auto& one) {
+        return table_names::of_process().has(one.first);
+      }))
+    throw destination_behind{};
+  return guard.checkpoint(destination_);
+}
+
 // Several threads and nodes may create the table at once, and all but one fail.
-std::vector<std::string> guarded_table::run_creating(const statement& request) {
+std::vector<std::string> guarded_table::run_creating(const statement& request,
+                                                     bool has_checkpoint) {
   constexpr std::string_view undefined_table = "42P01";
   try {
     return pool_.run(request);
@@ -66,6 +87,8 @@ std::vector<std::string> guarded_table::run_creating(const statement& request) {
     if (error.state != undefined_table)
       throw;
   }
+  if (has_checkpoint)
+    throw destination_behind{};
   try {
     pool_.run(
         {"CREATE TABLE IF NOT EXISTS " + name_
@@ -108,27 +131,30 @@ std::vector<std::string> guarded_table::run(change request) {
   enum { owner, is_current, written_key, results };
   auto* guard = mirror_guard::current();
   auto version = request.parameters.at(0).value;
-  auto whole =
-      guarded(name_, std::move(request), guard ? guard->checkpoint(name_) : "");
+  auto checkpoint = guard ? checkpoint_in(*guard) : "";
+  auto whole = guarded(name_, std::move(request), checkpoint);
   std::vector<std::string> row;
   auto run_as = [&](std::int64_t expected) {
     whole.parameters.back().value = std::to_string(expected);
-    row = run_creating(whole);
+    row = run_creating(whole, !checkpoint.empty());
     return row.at(owner) == whole.parameters.back().value;
   };
   if (!guard) {
     run_as(any_owner);
   } else if (!run_as(owner_of(*guard))) {
+    bool has_owner = row[owner] != "0";
     bool may_claim =
-        row[owner] == "0" || guard->may_take() >= mirror_guard::claim::lineage;
+        !has_owner || guard->may_take() >= mirror_guard::claim::lineage;
     if (!may_claim || !run_as(claim(*guard)))
       throw destination_taken{"the table " + name_
                               + " belongs to another mirror or cluster"};
+    if (has_owner) // its latest rows may be newer than the current reload
+      throw destination_behind{};
   }
   if (row.at(is_current) != "t")
     throw destination_behind{}; // [INV-VIEW-12]
   if (guard && !row.at(written_key).empty())
-    guard->set_checkpoint(name_, version + row[written_key]);
+    guard->set_checkpoint(destination_, version + row[written_key]);
   return {row.begin() + results, row.end()};
 }
 

@@ -34,20 +34,23 @@ public:
   static constexpr auto is_open = "(SELECT is_open FROM guard)";
 
   /// The name is quoted.
-  guarded_table(connection_settings settings, std::string name)
-      : pool_(std::move(settings), name), name_(std::move(name)) {}
+  guarded_table(const std::string& connection,
+                std::chrono::milliseconds timeout, std::string name);
 
   const std::string& name() const { return name_; }
   /// Creates the table if it is missing. Returns the `results`.
   std::vector<std::string> run(change request);
 
 private:
-  std::vector<std::string> run_creating(const statement& request);
+  std::string checkpoint_in(const mirror_guard& guard) const;
+  std::vector<std::string> run_creating(const statement& request,
+                                        bool has_checkpoint = false);
   /// Returns the owner that the table should now have; 0: none.
   std::int64_t claim(const mirror_guard& guard);
 
   connection_pool pool_;
   const std::string name_;
+  const std::string destination_; // names its checkpoints
 };
 
 } // namespace troupe::postgres

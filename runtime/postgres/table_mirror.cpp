@@ -29,7 +29,7 @@ table_mirror::table_mirror(const std::string& connection,
                            const std::string& table,
                            const mirror_options& options)
     : table_(std::make_shared<guarded_table>(
-        connection_settings{connection, options.timeout},
+        connection, options.timeout,
         (options.schema.empty() ? "" : quoted_name(options.schema) + '.')
             + quoted_name(table))) {
 }

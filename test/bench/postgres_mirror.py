@@ -5,6 +5,7 @@
 
 load      rows per second of a load, in alternating rounds with COPY
 failover  the time until rows arrive again
+loss      the time until health reports an emptied table, without any change
 refused   the lag of a healthy row, without and with 10,000 refused ones
 """
 
@@ -75,15 +76,28 @@ class Measure(MirrorCase):
     def test_failover_frozen(self) -> None:
         self.fail_over("freeze")
 
+    def test_loss(self) -> None:
+        self.found(3, postgres=self.where, partitions=16)
+        times = []
+        for number in range(ROUNDS):  # each begins just after a batch, the worst case
+            self.load(map(str, range(20_000)), count=number)
+            self.ctl("views", "row", "--wait")
+            self.sql("TRUNCATE copy")
+            times.append(seconds_of(
+                lambda: self.eventually(lambda: "is stale" in self.health())))
+            self.await_health()
+        print(f"Until health reports a loss: at most {max(times):.0f} s")
+
     def lags_ms(self) -> list[float]:
         """From the start of a call until the server inserts its row."""
+        rows, began = len(self.rows()), time.time()
         for _ in range(200):
             self.put(f"at {time.time()}", text=TEXT)
             time.sleep(0.005)
-        self.eventually(lambda: len(self.rows()) == 201)
+        self.eventually(lambda: len(self.rows()) == rows + 200)
         return list(map(float, self.sql(
-            "DELETE FROM copy WHERE key <> 'first' RETURNING 1000 * "
-            "(extract(epoch FROM arrived) - split_part(key, ' ', 2)::numeric)")))
+            "SELECT 1000 * (extract(epoch FROM arrived) - substr(key, 4)::numeric) "
+            f"FROM copy WHERE key LIKE 'at %' AND key >= 'at {began}'")))
 
     def test_refused(self) -> None:
         self.found(3, postgres=self.where, partitions=16)

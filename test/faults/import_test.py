@@ -43,10 +43,12 @@ class Import(ClusterCase):
         self.assertEqual(self.load(lines(*RECORDS))[0], 0)
         whole, saved = self.ctl("export", "wallet"), self.folder / "saved"
         command = self.ctl_command("export", "wallet")
-        for mode in "w", "a":
-            with saved.open(mode) as out:
-                subprocess.run(command, stdout=out, check=True)
+        subprocess.run(["sh", "-ec", '"$@" >saved; "$@" >>saved', "-", *command],
+                       cwd=self.folder, check=True)
         self.assertEqual(saved.read_text(), 2 * whole)
+        subprocess.run(["sh", "-c", 'trap "" XFSZ; exec prlimit --fsize=80 "$@" >saved',
+                        "-", *command], cwd=self.folder, capture_output=True)
+        self.assertIn("has failed or was interrupted", self.load(saved.read_bytes())[1])
 
         self.nodes[1].send_signal(signal.SIGSTOP)
         with saved.open("w") as out, subprocess.Popen(command, stdout=out) as export:

@@ -117,7 +117,7 @@ class Scripted(WalletCase):
         steps = [lambda: self.issue("", "half-written"),
                  lambda: (self.folder / ".aws/credentials").write_text("[defau")]
         service.hook = lambda _: steps.pop(0)() and None if steps else None
-        self.ctl("backup", "create", CHAIN)
+        self.assertIn("the earlier credentials", self.ctl("backup", "create", CHAIN))
         self.issue("")
         self.ctl("backup", "verify", CHAIN)
 
@@ -134,7 +134,7 @@ class Scripted(WalletCase):
 
     def test_a_follower_continues_a_long_chain_from_its_end(self) -> None:
         service = self.serve()
-        service.page_size = 1000
+        service.page_size = 20
         keys = [f"k{n}" for n in range(40)]
         self.call("unchanged", "Deposit", cents=1)
         self.add_cut(to=CHAIN)
@@ -149,9 +149,19 @@ class Scripted(WalletCase):
             self.call(key, "Deposit", cents=1)
         service.requests.clear()
         self.assertFalse(self.add_cut(to=CHAIN)["full"])
-        self.assertLess(len(service.requests), 530)
+        self.assertLess(sum(bool(one.key) for one in service.requests), 530)
+        self.assertEqual(len(self.rows(CHAIN, "--all")), len(service.files))
         expected = sorted(self.ctl("export", "wallet").splitlines())
-        self.restore(CHAIN, 1)
+        last = max(service.files).rpartition("/")[2]
+
+        early = sorted(service.files)[3]
+        intact, service.files[early] = service.files[early], b"damaged"
+        follower = self.spawn_ctl("again", "backup", "follow", CHAIN, "--every", "50ms")
+        self.eventually(lambda: "full cut" in self.log("again"))
+        follower.terminate()
+        follower.wait()
+        service.files[early] = intact
+        self.restore(CHAIN, 1, "--cut", last)
         self.assertEqual(sorted(self.ctl("export", "wallet").splitlines()), expected)
 
     def test_archives_and_old_versions_are_named(self) -> None:
@@ -198,7 +208,8 @@ class Settings(WalletCase):
                 (f"\ufeff# a\r\n[default]\r{own}", keys, {}),
                 (f"[profile default]\n{own}s3 =\n  a = 1\n\n  b = 2\n", keys, {}),
                 (f"[default]\n  REGION: here\n  {right}", keys, {}),
-                (f"[DEFAULT]\n{own}[default]\n", keys, {}),
+                (f"[DEFAULT]\n{own}[default]\n[other]\na = b\n  c\n", keys, {}),
+                (f"[default]\n{own}s3 =\n  addressing_style = virtual\n", keys, {}),
                 (f"[default]\nregion = there\n{wrong}", keys + own, {}),
                 (f"[default]\nregion = here\n{wrong}services = a\n[services a]\n"
                  f"sqs =\n  {wrong}s3 =\n  {right}", keys, {}),
@@ -226,6 +237,9 @@ class Settings(WalletCase):
                 ("within its setting s3",
                  f"[default]\ns3 =\n  endpoint_url = {self.other.url}\n", keys, {}),
                 ("line 3", start + "endpoint_url = again\n", keys, {}),
+                ("line 3", f"[default]\nendpoint_url =\n  {self.other.url}\n", keys, {}),
+                ("has both", start + "[profile default]\n", keys, {}),
+                ("not expanded", start, keys, {"AWS_CONFIG_FILE": "$HOME/config"}),
                 ("line 1", start, self.KEYS, {}),
                 ("has quotes", start, keys.replace("SECRET", '"SECRET"'), {}),
                 ("a comment", start, keys.replace("SECRET", "SECRET # mine"), {})):

@@ -83,6 +83,9 @@ class Mirror(MirrorCase):
         self.sql("CREATE TABLE copy (key text PRIMARY KEY, version bigint NOT NULL, "
                  "state jsonb); GRANT SELECT, INSERT, UPDATE ON copy TO guest")
         self.eventually(self.rows)
+        self.ctl("views", "row", "--wait")
+        self.sql("DROP TABLE copy")
+        self.eventually(lambda: "is stale" in self.health())
 
     def test_a_wrong_connection_string_stops_the_start(self) -> None:
         self.launch(1, postgres="postgresql://bank:hunter%two@/postgres")
@@ -206,6 +209,28 @@ class Mirror(MirrorCase):
             self.eventually(lambda: "is stale" in self.health())
             self.eventually(lambda: len(self.rows()) == len(KEYS))
             self.await_health()
+
+    def test_the_rows_of_erased_entities_may_be_deleted(self) -> None:
+        self.found(1, postgres=self.where, partitions=1)
+        self.await_text("kept")
+        self.ctl("entity", "row", "k7", "--erase")
+        self.eventually(lambda: "k7" not in self.rows() and not self.status()["unsent"])
+        self.sql("DELETE FROM copy WHERE state IS NULL")
+        version = "SELECT version FROM copy WHERE key = 'k8'"
+        before = self.sql(version)
+        self.put("k9", text="new")
+        self.eventually(lambda: self.rows()["k9"] == {"text": "new"})
+        self.ctl("views", "row", "--wait")
+        self.assertEqual(self.sql(version), before)
+
+    def test_a_new_table_gets_all_rows(self) -> None:
+        self.found(1, postgres=self.where)
+        self.await_text("kept")
+        self.ctl("views", "row", "--wait")
+        self.kill(1)
+        self.configure(postgres=self.where, table="other")
+        self.start(1)
+        self.eventually(lambda: self.rows("other") == self.rows())
 
     def test_it_repairs_a_failover_that_loses_commits(self) -> None:
         standby = self.add_standby()

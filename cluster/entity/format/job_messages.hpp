@@ -40,6 +40,13 @@ std::string unknown_job_text(const proto::Job& job);
 /// the type, and the number of earlier such calls.
 enum class call_id : std::uint64_t {};
 
+/// Which program has made a call, and with what. Both are 0 in the records of
+/// version 0.3.
+struct call_origin {
+  std::uint32_t executable = 0;
+  std::uint32_t payload = 0; // a hash; 0: the call's handler has failed
+};
+
 /// Names one attempt at one call. The views point into the decoded text.
 struct reply_address {
   static constexpr char scope = 'J';
@@ -100,9 +107,7 @@ struct node_request {
   std::string job;
   std::string job_type; // by which an operator pauses it
   call_id id{};
-  // Its `call_origin`.
-  std::uint32_t executable = 0;
-  std::uint32_t payload_hash = 0;
+  call_origin origin{};
 };
 
 } // namespace troupe::entities

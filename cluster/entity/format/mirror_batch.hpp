@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -19,7 +18,7 @@ inline bool is_mirror_type(std::string_view type) {
 }
 
 /// By destination, what a mirror's function needs to recognize that the latest
-/// batch is still there. An empty one proves nothing.
+/// batch is still there.
 struct mirror_checkpoints {
   std::map<std::string, std::string, std::less<>> all;
 
@@ -34,16 +33,6 @@ struct mirror_checkpoints {
     for (auto& [name, value] : all)
       put_fields(out, name, value);
     return out;
-  }
-  bool has_any() const {
-    return std::ranges::any_of(all,
-                               [](auto& one) { return !one.second.empty(); });
-  }
-  /// The destinations stay known.
-  mirror_checkpoints& reset() {
-    for (auto& [name, value] : all)
-      value.clear();
-    return *this;
   }
 };
 

@@ -134,9 +134,7 @@ auto call_sender::send_to_node(job_state& job, call_id id, const call& request,
   }
   if (found || (found = check_room(to, job.name.key, turn)))
     return found;
-  auto origin = origin_of(context_.environment, request);
-  awaited->executable = origin.executable;
-  awaited->payload_hash = origin.payload;
+  auto origin = awaited->origin = origin_of(context_.environment, request);
   if (data_.has(capability::begun_requests)) // [INV-JOB-6]
     data_.jobs().put_begun(job, {id, name_of_call(request), origin});
   requests_[job.name][id] = outbox_.enqueue(

@@ -38,7 +38,7 @@ std::string wait_of(host_context& context, const call_sender& sender,
                       == receiver_state::stopped
                   ? ", which is not running"
                   : ", which has not taken earlier calls yet");
-  if (job.is_changed && !job.is_given_up)
+  if (job.awaits_acceptance())
     return "a rollback, or --accept-changes";
   if (job.retry_at > context.clock && !job.is_given_up)
     return "retry " + std::to_string(job.retries);
@@ -62,7 +62,7 @@ void add_finished(job_table& jobs, const job_state& job, std::size_t bytes_max,
 
 void add_open(store& data, const call_sender& sender, const job_state& job,
               proto::JobProgress& to) {
-  if ((job.place != 0 || job.is_changed) && job.open == 0
+  if ((job.place != 0 || job.awaits_acceptance()) && job.open == 0
       && !job.next_call.type.empty())
     *to.add_open() = call_view(job.next_call);
   for (auto& call : data.jobs().open_calls(job))

@@ -234,9 +234,10 @@ job_run* job_runner::start_run(job_state& job) {
 bool job_runner::replay(job_state& job, job_run& run) {
   replay_check check{context_.environment, jobs_, job, run};
   auto differs = [&](const replay_check::result& found) {
-    job.is_changed = found && found->is_acceptable;
-    if (found)
+    if (found) {
+      job.change = found->kind;
       fail(job, severity::curable, {}, found->text);
+    }
     return found.has_value();
   };
   while (run.fed() < job.finished && !run.failure()) {
@@ -258,9 +259,19 @@ bool job_runner::replay(job_state& job, job_run& run) {
     }
     for (auto [id, number] : sender_.requests_of(job.name))
       run.mark_sent(id);
+    if (std::exchange(job.change, job_change::none)
+        == job_change::accepted_call)
+      forget_awaited_calls(job, run);
     return !differs(check.awaited());
   }
   return true;
+}
+
+void job_runner::forget_awaited_calls(job_state& job, const job_run& run) {
+  job.next_call = {};
+  for (auto& request : jobs_.begun_requests(job))
+    if (!run.has_asked(request.id))
+      jobs_.erase_begun(job, request.id);
 }
 
 auto job_runner::send_calls(job_state& job, job_run& run,
@@ -337,10 +348,7 @@ bool job_runner::request_ended(sequence number,
     wake(job);
     return true;
   }
-  settle(job,
-         {request.id,
-          name_of_call(request.request),
-          {request.executable, request.payload_hash}},
+  settle(job, {request.id, name_of_call(request.request), request.origin},
          *result, quoted_by(request.request, *result),
          request.function || is_temporary(result->code) ? severity::temporary
          : is_limit(result->code)                       ? severity::hopeless
@@ -358,7 +366,9 @@ void job_runner::settle(job_state& job, const begun_request& ended,
       run->mark_unsent(id);
     if (job.place == 0) {
       job.next_call = call;
-      job.next_origin = {origin.executable, 0};
+      job.next_origin = {origin.executable, of_failure == severity::temporary
+                                                ? origin.payload
+                                                : 0};
     }
     fail(job, of_failure, call.region,
          text_of(call) + " failed: " + std::string{result.bytes});
@@ -449,9 +459,12 @@ bool job_runner::retry_now(std::string_view key) {
 }
 
 bool job_runner::accept_changes(job_state job) {
-  if (!std::exchange(job.is_changed, false) || job.is_given_up)
+  if (!job.awaits_acceptance())
     return false;
-  job.accepted_executable = context_.environment.executable();
+  if (std::exchange(job.change, job_change::none) == job_change::payload)
+    job.accepted_executable = context_.environment.executable();
+  else
+    job.change = job_change::accepted_call;
   job.retry_at = {};
   jobs_.save(job, context_.clock);
   return true;

@@ -39,7 +39,8 @@ public:
   bool request_ended(sequence number, const std::optional<outcome>& result);
   /// Ends the backoff of the entity's first jobs. False if none has one.
   bool retry_now(std::string_view key);
-  /// Lets this executable continue a job that `is_changed`. False for another.
+  /// Accepts the kind of change that the job has stalled at. False: it has
+  /// none.
   bool accept_changes(job_state job);
   /// For an operator, who saves the queue. The entity gets no result.
   void drop(queue& from, const queue_item& item);
@@ -61,6 +62,7 @@ private:
   next_step run(job_state& job, const destination* turn);
   job_run* start_run(job_state& job);
   bool replay(job_state& job, job_run& run);
+  void forget_awaited_calls(job_state& job, const job_run& run);
   next_step send_calls(job_state& job, job_run& run, const destination* turn);
   void meet(job_state& job, const call_sender::obstacle& found,
             const call_name& call);

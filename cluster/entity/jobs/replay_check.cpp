@@ -25,7 +25,7 @@ std::string canonical_plan(host_environment& node, std::string_view payload) {
 replay_check::difference other_payload(const call_name& call) {
   return {std::string{differs} + text_of(call)
               + ", while this executable sends another payload",
-          true};
+          job_change::payload};
 }
 
 } // namespace
@@ -50,68 +50,75 @@ call_origin origin_of(host_environment& node, const call& request) {
 bool replay_check::has_same_payload(const call& request,
                                     call_origin origin) const {
   return origin.executable == 0 || origin.executable == node_.executable()
-         || is_accepted()
+         || job_.accepted_executable == node_.executable()
          || origin_of(node_, request).payload == origin.payload;
 }
 
-auto replay_check::missing(const call_name& call, bool is_acceptable) const
+auto replay_check::missing(const call_name& call, job_change kind) const
     -> difference {
   auto other = run_.next_unsent();
   return {std::string{differs} + text_of(call)
               + (other ? ", while the procedure makes another call: "
                              + text_of(name_of_call(run_.call_of(*other)))
                        : ", while the procedure makes no such call"),
-          is_acceptable};
+          kind};
 }
 
 auto replay_check::sent(call_id id, const call_name& call,
                         call_origin origin) const -> result {
   if (!run_.has_asked(id))
-    return missing(call, false);
+    return missing(call, job_change::none);
   if (!has_same_payload(run_.call_of(id), origin))
     return other_payload(call);
   return std::nullopt;
 }
 
+bool replay_check::has_finished(
+    std::predicate<const finished_job_call&> auto test) const {
+  for (auto index = job_.finished; index-- > 0;)
+    if (test(jobs_.finished_call(job_, index)))
+      return true;
+  return false;
+}
+
+bool replay_check::has_unchecked_calls() const {
+  auto is_unchecked = [](auto&& one) { return one.origin.executable == 0; };
+  return std::ranges::any_of(jobs_.open_calls(job_), is_unchecked)
+         || has_finished(is_unchecked);
+}
+
 auto replay_check::awaited() const -> result {
-  if (is_accepted())
-    return std::nullopt;
   for (auto& [id, call, origin] : jobs_.begun_requests(job_))
-    if (auto found = sent(id, call, origin))
-      return difference{std::move(found->text), true};
+    if (auto found = run_.has_asked(id) ? sent(id, call, origin)
+                                        : missing(call, job_change::call))
+      return found;
   return next_call();
 }
 
-// Another executable may drop or correct a call that has failed, because all
-// earlier payloads were compared.
+// Another executable may drop or correct a call whose handler has failed, if
+// all earlier payloads were compared.
 auto replay_check::next_call() const -> result {
   auto& call = job_.next_call;
   auto origin = job_.next_origin;
   bool is_unchecked = origin.executable == 0;
+  bool has_failed = !is_unchecked && origin.payload == 0;
   if (call.type.empty()
-      || (!is_unchecked && origin.payload == 0
-          && origin.executable != node_.executable()))
+      || (has_failed && origin.executable != node_.executable()
+          && !has_unchecked_calls()))
     return std::nullopt;
   bool is_asked = false;
   if (run_.has_asked([&](const entities::call& request) {
         bool is_same = name_of_call(request) == call;
         is_asked = is_asked || is_same;
-        return is_same && has_same_payload(request, origin);
+        return is_same && (has_failed || has_same_payload(request, origin));
       }))
     return std::nullopt;
   if (is_asked)
     return other_payload(call);
   // Version 0.3 also names a call that it wants to probe, which may have ended.
-  if (is_unchecked && has_finished(call))
+  if (is_unchecked && has_finished([&](auto&& one) { return one.to == call; }))
     return std::nullopt;
-  return missing(call, true);
-}
-
-bool replay_check::has_finished(const call_name& call) const {
-  for (auto index = job_.finished; index-- > 0;)
-    if (jobs_.finished_call(job_, index).to == call)
-      return true;
-  return false;
+  return missing(call, job_change::call);
 }
 
 } // namespace troupe::entities

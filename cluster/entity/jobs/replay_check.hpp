@@ -22,8 +22,7 @@ class replay_check {
 public:
   struct difference {
     std::string text;
-    /// Each reply in the journal would still find a call of its kind.
-    bool is_acceptable = false;
+    job_change kind; // none: some reply in the journal would find no call
   };
   using result = std::optional<difference>;
 
@@ -37,13 +36,11 @@ public:
   result awaited() const;
 
 private:
-  bool is_accepted() const {
-    return job_.accepted_executable == node_.executable();
-  }
   bool has_same_payload(const call& request, call_origin origin) const;
   result next_call() const;
-  bool has_finished(const call_name& call) const;
-  difference missing(const call_name& call, bool is_acceptable) const;
+  bool has_finished(std::predicate<const finished_job_call&> auto test) const;
+  bool has_unchecked_calls() const;
+  difference missing(const call_name& call, job_change kind) const;
 
   host_environment& node_;
   job_table& jobs_;

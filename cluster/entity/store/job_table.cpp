@@ -68,7 +68,7 @@ template <class State, class Use>
 auto with_added_fields(State& x, Use use) {
   return use(x.first_open.origin.executable, x.first_open.origin.payload,
              x.next_origin.executable, x.next_origin.payload, x.begun,
-             x.release, x.is_changed, x.accepted_executable);
+             x.release, x.change, x.accepted_executable);
 }
 
 std::string encode_state(const job_state& job) {

@@ -25,13 +25,6 @@ struct call_name {
   friend bool operator==(const call_name&, const call_name&) = default;
 };
 
-/// Which program has made a call, and with what. Both are 0 in the records of
-/// version 0.3.
-struct call_origin {
-  std::uint32_t executable = 0;
-  std::uint32_t payload = 0; // a hash; 0: the call has failed, and not run
-};
-
 /// A call that has left, and has no reply yet.
 struct open_call {
   call_id id{};
@@ -57,6 +50,15 @@ struct finished_job_call {
   std::string bytes{};
   std::string quoted{}; // an `entity_list`
   call_origin origin{};
+};
+
+/// How a replay differs from its journal, if an operator can accept that. The
+/// numbers are stored.
+enum class job_change : std::uint8_t {
+  none = 0,
+  payload = 1,
+  call = 2, // it lacks one that the job has been waiting for
+  accepted_call = 3,
 };
 
 /// A copy of the first record of a job's journal.
@@ -89,9 +91,13 @@ struct job_state {
   call_origin next_origin{};
   std::uint64_t begun = 0;   // the number of its `begun_request`s
   std::uint32_t release = 0; // the cluster's, when the job began
-  /// Its replay differs from its journal in a way that an operator can accept.
-  bool is_changed = false;
-  std::uint32_t accepted_executable = 0;
+  job_change change = job_change::none;
+  std::uint32_t accepted_executable = 0; // it may send other payloads
+
+  bool awaits_acceptance() const {
+    return !is_given_up
+           && (change == job_change::payload || change == job_change::call);
+  }
 };
 
 /// The jobs of one partition, under the keys of the entities that started them.

@@ -20,6 +20,8 @@ struct view {
   bool is_declared = false; // by the owner's program
   std::string error;        // of the latest attempt of a mirror or migration
   std::uint64_t sent_version = 0; // of this owner's latest batch
+  /// Since when the checks of an idle mirror's destination fail.
+  std::optional<wall_time> unchecked_since;
   /// The keys in a mirror's batch that have not changed since it was made.
   std::set<std::string, std::less<>> unchanged;
   /// The errors of the keys that have just failed alone, and not changed since.

@@ -8,31 +8,24 @@ namespace {
 
 using guard_record = proto::MirrorGuard;
 
-// Version 0.3 has marked no destination, and has left no checkpoint. One row is
-// sent again to get one.
+// Version 0.3 has marked no destination, and has left no checkpoint.
 void upgrade_mirror(host_context& context, view& mirror) {
-  auto& data = context.data;
   begin_guard(context, mirror);
-  auto& guard = *mirror.stored.mutable_guard();
-  guard.set_claim(guard_record::CLAIM_UNOWNED);
-  guard.set_awaits_operator(mirror.stored.is_stale()
-                            && !mirror.stored.has_reload());
-  std::optional<std::string> first;
-  data.states().scan({}, {}, [&](auto key, auto) {
-    if (context.own().has(key))
-      first = key;
-    return !first;
-  });
-  if (first && !mirror.is_dropping())
-    data.views().mark_changed(mirror, *first);
+  mirror.stored.mutable_guard()->set_claim(guard_record::CLAIM_UNOWNED);
+  mirror.stored.mutable_guard()->set_awaits_operator(true); // if it is stale
+  renew_checkpoint(context, mirror);
 }
 
 void notice_loss(host_context& context, view& mirror) {
   auto& views = context.data.views();
-  bool has_lineage = mirror.stored.has_guard();
-  if (!has_lineage)
+  if (!mirror.stored.has_guard())
     upgrade_mirror(context, mirror);
   auto& guard = *mirror.stored.mutable_guard();
+  if (guard.awaits_operator()
+      && (!mirror.stored.is_stale() || mirror.stored.has_reload())) {
+    guard.clear_awaits_operator();
+    views.save(mirror);
+  }
   auto cluster = context.environment.cluster_id();
   auto rewound_at = context.environment.rewound_at();
   auto& restored = views.restored();
@@ -43,8 +36,7 @@ void notice_loss(host_context& context, view& mirror) {
     guard.set_awaits_operator(*restored != restored_for_good);
   if (has_moved) // [INV-VIEW-13]
     guard.set_claim(guard.awaits_operator() ? guard_record::CLAIM_EMPTY
-                    : has_lineage           ? guard_record::CLAIM_LINEAGE
-                                            : guard_record::CLAIM_ANY);
+                                            : guard_record::CLAIM_LINEAGE);
   guard.mutable_cluster()->assign(cluster);
   guard.set_rewound_at(rewound_at);
   views.mark_stale(mirror); // [INV-VIEW-12]
@@ -52,7 +44,8 @@ void notice_loss(host_context& context, view& mirror) {
 
 } // namespace
 
-// It knows of no loss, because its partition may have started empty after one.
+// Its partition may have started empty. So in a region that has ever lost data,
+// a new mirror is stale, and its first load is a reload.
 void begin_guard(host_context& context, view& mirror) {
   auto& guard = *mirror.stored.mutable_guard();
   guard.mutable_cluster()->assign(context.environment.cluster_id());
@@ -68,10 +61,21 @@ void notice_losses(host_context& context) {
   views.forget_restore();
 }
 
+void renew_checkpoint(host_context& context, view& mirror) {
+  std::optional<std::string> first;
+  auto left = context.data.limits.page_records * 16;
+  context.data.states().scan({}, {}, [&](auto key, auto) {
+    if (context.own().has(key))
+      first = key;
+    return !first && --left > 0;
+  });
+  if (first && !mirror.is_dropping())
+    context.data.views().mark_changed(mirror, *first);
+}
+
 void reset_guard(view& mirror, bool takes_over) {
   auto& guard = *mirror.stored.mutable_guard();
-  guard.set_checkpoints(
-      mirror_checkpoints::from(guard.checkpoints()).reset().text());
+  guard.clear_checkpoints();
   guard.clear_awaits_operator();
   if (takes_over)
     guard.set_claim(guard_record::CLAIM_ANY);

@@ -151,6 +151,10 @@ void mirror_run::enqueue(std::uint64_t version, const std::string& rest,
                          std::string key, std::string id) {
   reload_ = mirror_.stored.reload().version();
   check_at_ = context_.now.steady + check_period;
+  has_state_ = false;
+  std::string_view rows = version > 0 ? std::string_view{rest} : "";
+  for (mirror_row row; !has_state_ && row.read(rows);)
+    has_state_ = row.is_stored;
   auto type = mirror_type(mirror_.name());
   destination to{target_kind::effect, 0, type};
   TROUPE_ASSERT(data_.window().bytes_for(to) == 0,
@@ -167,7 +171,10 @@ void mirror_run::enqueue(std::uint64_t version, const std::string& rest,
 // -- results ------------------------------------------------------------------
 
 std::vector<std::string> mirror_run::finished(std::string_view result) {
+  auto size = result.size();
   result = take_checkpoints(result);
+  bool has_checkpoint = result.size() < size;
+  mirror_.unchecked_since.reset();
   auto kind = static_cast<mirror_result>(result.at(0));
   auto detail = result.substr(1);
   std::vector<std::string> partial;
@@ -188,7 +195,17 @@ std::vector<std::string> mirror_run::finished(std::string_view result) {
         partial.push_back(key);
     stored();
   }
+  // Users may delete the rows of erased entities, and another partition's write
+  // would hide a loss.
+  if (has_checkpoint && kind != mirror_result::behind && !has_own_state())
+    renew_checkpoint(context_, mirror_);
   return partial;
+}
+
+bool mirror_run::has_own_state() const {
+  return has_state_ && std::ranges::all_of(keys_, [this](auto& key) {
+           return context_.own().has(key);
+         });
 }
 
 // They share a log entry with the erasure of the marks. [INV-VIEW-12]
@@ -198,7 +215,7 @@ std::string_view mirror_run::take_checkpoints(std::string_view result) {
   result.remove_prefix(1);
   auto& guard = *mirror_.stored.mutable_guard();
   read_fields(result, *guard.mutable_checkpoints());
-  if (mirror_checkpoints::from(guard.checkpoints()).has_any())
+  if (!guard.checkpoints().empty())
     guard.set_claim(std::max(guard.claim(), proto::MirrorGuard::CLAIM_UNOWNED));
   views_.save(mirror_);
   return result;
@@ -214,10 +231,15 @@ void mirror_run::found_behind() {
     one.rests_until = std::max(one.rests_until, probe_at_);
 }
 
-// A reload goes on waiting for the destination.
+// A reload goes on waiting for the destination. The mirror loses its claim, in
+// case the owner's mark gets lost. [INV-VIEW-13]
 void mirror_run::found_taken(std::string_view error) {
-  if (!mirror_.stored.is_stale()) {
-    mirror_.stored.set_is_stale(true);
+  auto& stored = mirror_.stored;
+  if (stored.reload().version() <= reload_
+      && (!stored.is_stale()
+          || stored.guard().claim() != proto::MirrorGuard::CLAIM_EMPTY)) {
+    stored.set_is_stale(true);
+    stored.mutable_guard()->clear_claim();
     views_.save(mirror_);
   }
   failed(error, false);
@@ -270,7 +292,10 @@ void mirror_run::erased(std::string_view result) {
 void mirror_run::failed(std::string_view error, bool is_refusal) {
   auto now = context_.now.steady;
   if (task_ == task::check) {
-    check_at_ = now + check_period / 2;
+    check_at_ = now + check_period / 4;
+    mirror_.unchecked_since =
+        mirror_.unchecked_since.value_or(context_.now.wall);
+    mirror_.error = "checking the destination: " + for_people(error);
     return;
   }
   bool is_blocked = error.ends_with(blocked_message_text);

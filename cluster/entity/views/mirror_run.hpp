@@ -67,6 +67,7 @@ private:
   /// Returns the rest of the result.
   std::string_view take_checkpoints(std::string_view result);
   void found_behind();
+  bool has_own_state() const;
   void found_taken(std::string_view error);
   void stored();
   void erased(std::string_view result);
@@ -91,6 +92,7 @@ private:
   sequence number_;
   task task_ = task::changed;
   std::vector<std::string> keys_;
+  bool has_state_ = false;   // not all of its rows are erased
   std::uint64_t reload_ = 0; // the version of the reload at that time, if any
 
   /// No earlier change is still in the lane of changed keys.

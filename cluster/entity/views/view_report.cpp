@@ -23,7 +23,7 @@ bool has_view_news(store& data) {
   return std::ranges::any_of(data.views().all(), [&](auto& entry) {
     auto& one = entry.second;
     return !one.is_complete() || is_undeclared(one) || one.stored.is_stale()
-           || one.stored.has_reload()
+           || one.stored.has_reload() || one.unchecked_since
            || (one.is_mirror()
                && data.views().count_of(one)
                           + data.views().count_of(one, refused_keys)
@@ -42,6 +42,8 @@ static void report_mirror(host_context& context, const view& mirror,
   };
   if (to.records() > 0) // a split may take all marks
     set_lag(stored.behind_since_ms());
+  if (auto since = mirror.unchecked_since)
+    set_lag(since->time_since_epoch().count());
   if (stored.has_erasure())
     *to.mutable_erasure() = stored.erasure();
   if (stored.has_erasure() && !stored.erasure().is_done())

@@ -16,7 +16,7 @@ static void read_blocks(const backup_chain& chain, const file_spool& spool,
       absent.push_back(&one);
   read_ahead<std::string> fetched{
       absent.size(),
-      chain.store->is_remote() && absent.size() > 1 ? parallel_reads / 4 : 1,
+      chain.store->is_remote() && absent.size() > 1 ? nested_reads : 1,
       [&](std::size_t index) { return fetch(*absent[index]); }};
   for (std::size_t taken = 0; auto& one : blocks) {
     auto bytes = spool.has(one.cut) ? spool.read(one.cut, one.offset, one.bytes)
@@ -173,7 +173,7 @@ saved_cut backup_chain::open(std::size_t at) const {
             read_blocks(*this, *spool,
                         state->regions.at(name).at(partition).blocks, sink);
           },
-          store->is_remote() ? parallel_reads / 4 : 1};
+          store->is_remote() ? nested_reads : 1};
 }
 
 std::optional<failure>

@@ -7,8 +7,8 @@
 #include <troupe/cluster/replication/log_record.hpp>
 #include <troupe/runtime/ctl/backup/cut_file.hpp>
 #include <troupe/runtime/ctl/backup/cut_name.hpp>
-#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/store/read_ahead.hpp>
 
 namespace troupe::ctl {
 
@@ -71,7 +71,8 @@ struct backup_chain {
 
   /// Enough to add the next cut. From object storage, it reads only the full
   /// cut and the latest `increments_max` others.
-  chain_state state_at(std::size_t at, std::size_t increments_max = 512) const;
+  chain_state state_at(std::size_t at,
+                       std::size_t increments_max = SIZE_MAX) const;
   saved_cut open(std::size_t at) const;
 
   enum class depth { names, indexes, data };

@@ -6,8 +6,8 @@
 
 #include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
-#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
+#include <troupe/runtime/ctl/store/read_ahead.hpp>
 #include <troupe/runtime/ctl/store/sha256.hpp>
 
 namespace troupe::ctl {
@@ -47,7 +47,8 @@ void read_state_file(backup_store& store, const stored_file& file,
   sha256 sum;
   auto count = (file.bytes + step - 1) / step;
   read_ahead<std::string> pieces{
-      count, store.is_remote() && count > 1 ? 4u : 1u, [&](std::size_t i) {
+      count, store.is_remote() && count > 1 ? nested_reads : 1,
+      [&](std::size_t i) {
         return store.read(file.name, i * step,
                           std::min<std::uint64_t>(step, file.bytes - i * step));
       }};
@@ -118,7 +119,7 @@ saved_cut backup_files::open(const std::vector<stored_file>& files) const {
         read_state_file(*store, {name, size_of(*store, files, name)},
                         manifest.regions(region).files(partition), sink);
       },
-      store_->is_remote() ? parallel_reads / 4 : 1};
+      store_->is_remote() ? nested_reads : 1};
 }
 
 } // namespace troupe::ctl

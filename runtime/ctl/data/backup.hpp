@@ -42,9 +42,12 @@ struct restore_options {
   bool is_forced = false;
 };
 
-/// Returns the notices for the operator.
-std::vector<std::string> restore_backup(session& with, const saved_cut& files,
-                                        restore_options options);
+struct restore_result {
+  std::vector<std::string> notices;   // for the operator
+  std::vector<std::string> omissions; // what it has not restored
+};
+restore_result restore_backup(session& with, const saved_cut& files,
+                              restore_options options);
 
 using region_counts = std::map<std::string, std::uint64_t>;
 std::string describe_counts(const region_counts& counts);

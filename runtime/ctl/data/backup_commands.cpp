@@ -134,11 +134,15 @@ void run_restore(session& with, const backup_arguments& args) {
     notices.push_back(cut.shortfall);
   for (auto& notice : notices)
     with.progress(printable(notice));
-  for (auto& notice : restore_backup(with, cut.files, args.restore))
-    notices.push_back(notice);
+  auto result = restore_backup(with, cut.files, args.restore);
+  notices.append_range(result.notices);
   for (auto& flaw : flaws)
     notices.push_back(flaw + ": " + incomplete_copy_hint);
   report_backup(with, cut.files, "restored", notices);
+  if (!result.omissions.empty())
+    throw failure{exit_code::refused, list_of(result.omissions),
+                  "the data is restored; set those options with troupectl "
+                  "region"};
 }
 
 // A row stands for cuts between which any time can be restored, unless all are
@@ -293,7 +297,7 @@ void report_compaction(session& with, const kept_copies& kept) {
       "replies of transactions whose entities could not be checked");
   with.record(result.dump(), [&](const json&) -> std::string {
     if (lines.empty())
-      return "erased data is gone from all nodes\n";
+      return "erased data is gone from all members\n";
     return "the files are compacted, but these were kept, and may have erased "
            "data:\n"
            + lines + "compact again when they have ended or expired\n";

@@ -17,6 +17,9 @@ namespace {
 
 using std::chrono::milliseconds;
 
+/// Of a remote chain, the first cut waits only for the indexes of so many.
+constexpr std::size_t awaited_increments = 512;
+
 /// No retry can succeed.
 struct lasting_failure : failure {};
 
@@ -61,6 +64,7 @@ public:
       begin_pruning();
     if (!needs_full_ && is_due(checked_at_, 1))
       check_presence();
+    take_audit();
     remote_cut cut{with_, true};
     settle_doubts(cut);
     cluster_look now{std::chrono::floor<milliseconds>(
@@ -145,16 +149,36 @@ private:
     series_.clear();
     for (auto at = end.chain->base_of(end.at); at <= end.at; ++at)
       series_.push_back(end.chain->cuts[at].file());
-    if (!needs_full_)
-      state_ = end.chain->state_at(end.at);
+    if (needs_full_)
+      return;
+    state_ = end.chain->state_at(end.at, awaited_increments);
+    if (store_->is_remote() && series_.size() > awaited_increments + 1
+        && !options_.is_once && !audit_.valid()) {
+      audited_ = series_.front();
+      audit_ =
+          std::async(std::launch::async,
+                     [chain = *end.chain, at = end.at] { chain.state_at(at); });
+    }
   } catch (const failure& error) {
     if (error.code == exit_code::unreachable)
       throw;
     begin_anew(error.what);
   }
 
+  void take_audit() try {
+    if (audit_.valid()
+        && audit_.wait_for(milliseconds{}) == std::future_status::ready)
+      audit_.get();
+  } catch (const failure& error) {
+    if (error.code == exit_code::unreachable)
+      warn("the chain was not checked: " + error.what);
+    else if (!needs_full_ && series_.front() == audited_)
+      begin_anew(error.what);
+  }
+
   void check_presence() {
-    auto files = store_->list();
+    auto& full = series_.front();
+    auto files = store_->list_after(full.substr(0, full.size() - 1));
     checked_at_ = client::clock::now();
     for (auto& name : series_)
       if (!std::ranges::binary_search(files, name, {}, &stored_file::name))
@@ -321,6 +345,8 @@ private:
   instant checked_at_;
   instant pruned_at_;
   std::future<void> pruning_;
+  std::future<void> audit_; // of all indexes
+  std::string audited_;     // the full cut of that series
 };
 
 } // namespace

@@ -3,12 +3,12 @@
 #include <troupe/cluster/coordinator/replica_placement.hpp>
 #include <troupe/cluster/entity/format/view_keys.hpp>
 #include <troupe/cluster/replication/log_record.hpp>
-#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/data/backup.hpp>
 #include <troupe/runtime/ctl/data/held_work.hpp>
 #include <troupe/runtime/ctl/data/restored_feed.hpp>
 #include <troupe/runtime/ctl/data/storage_client.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/ctl/store/read_ahead.hpp>
 #include <troupe/runtime/http/uri.hpp>
 #include <troupe/runtime/store/state_format.hpp>
 
@@ -30,7 +30,7 @@ public:
         options_(options),
         cluster_(with, "check troupectl health, then run the restore again") {}
 
-  std::vector<std::string> run() {
+  restore_result run() {
     cluster_.ask(step::DESCRIBE);
     check_cluster();
     add_targets();
@@ -50,7 +50,7 @@ public:
     send(proto::Restore::FINISH);
     count_as_backup();
     await_start();
-    return notices_;
+    return {notices_, omissions_};
   }
 
 private:
@@ -434,8 +434,8 @@ private:
         if (saved.changes().ByteSizeLong() > 0)
           cluster_.command(command);
       } catch (const failure& error) {
-        notices_.push_back("the options of region " + saved.name()
-                           + " were not restored: " + error.what);
+        omissions_.push_back("the options of region " + saved.name()
+                             + " were not restored: " + error.what);
       }
   }
 
@@ -450,12 +450,13 @@ private:
   std::mutex feeds_mutex_;
   std::vector<restored_feed> feeds_;
   std::vector<std::string> notices_;
+  std::vector<std::string> omissions_;
 };
 
 } // namespace
 
-std::vector<std::string> restore_backup(session& with, const saved_cut& files,
-                                        restore_options options) {
+restore_result restore_backup(session& with, const saved_cut& files,
+                              restore_options options) {
   return restore_run{with, files, options}.run();
 }
 

@@ -7,6 +7,7 @@
 #include <troupe/runtime/ctl/data/storage_client.hpp>
 #include <troupe/runtime/ctl/output/show.hpp>
 #include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/ctl/output/warn.hpp>
 #include <troupe/runtime/http/uri.hpp>
 
 namespace troupe::ctl {
@@ -125,6 +126,11 @@ kept_copies compact_cluster(session& with, bool is_forced) {
   with.progress("rewriting files");
   run_everywhere(cluster, step::PURGE, purge, missed);
 
+  for (auto& [id, node] : cluster.map().nodes())
+    if (node.liveness == liveness::left && node.keeps_disk)
+      warn(node.name
+           + " has left the cluster, so its files are unchanged: wipe "
+             "its disk, or start it and compact again");
   std::map<region_id, std::set<partition_id>> compacted;
   for (auto& mark : purge.marks())
     compacted[region_id{mark.region()}].insert(mark.partition());

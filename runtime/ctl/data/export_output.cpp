@@ -1,5 +1,6 @@
 #include <troupe/runtime/ctl/data/export_output.hpp>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,7 +9,6 @@
 #include <cstring>
 #include <string>
 #include <tuple>
-#include <utility>
 
 #include <troupe/runtime/ctl/output/failure.hpp>
 
@@ -29,9 +29,12 @@ void write_incomplete_line() {
                 && write_output("\n");
 }
 
+// The pipe may be full, and process 1 ignores its own signals.
 void end_export_at(int signal) {
+  ::alarm(1);
   write_incomplete_line();
   std::ignore = std::raise(signal);
+  ::_exit(128 + signal);
 }
 
 void handle_signals(void (*handler)(int)) {
@@ -53,39 +56,51 @@ void check_output(bool has_worked) {
 
 } // namespace
 
-export_output::export_output() {
+export_output::export_output()
+    : appends_((::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0) {
   struct stat status {};
-  is_file_ = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode)
-             && ::lseek(STDOUT_FILENO, 0, SEEK_CUR) == status.st_size;
-  handle_signals(end_export_at);
-  add({});
+  if (::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode)
+      && ::lseek(STDOUT_FILENO, 0, appends_ ? SEEK_END : SEEK_CUR)
+             == status.st_size) {
+    mark_at_ = status.st_size;
+    write_marked({});
+  } else {
+    handle_signals(end_export_at);
+  }
 }
 
 export_output::~export_output() {
-  if (!is_finished_ && !has_mark_)
+  if (!is_finished_ && mark_at_ < 0)
     write_incomplete_line();
 }
 
-void export_output::take_back_mark() {
-  auto bytes = static_cast<off_t>(incomplete_export_line.size() + 1);
-  if (std::exchange(has_mark_, false))
-    check_output(
-        ::ftruncate(STDOUT_FILENO, ::lseek(STDOUT_FILENO, -bytes, SEEK_CUR))
-        == 0);
+// The lines overwrite the previous mark. After a failure it gets its room back.
+void export_output::write_marked(std::string_view lines) {
+  auto mark = std::string{incomplete_export_line} + '\n';
+  auto write = [this](const std::string& text, bool truncates) {
+    return (!truncates || ::ftruncate(STDOUT_FILENO, mark_at_) == 0)
+           && ::lseek(STDOUT_FILENO, mark_at_, SEEK_SET) >= 0
+           && write_output(text);
+  };
+  if (write(std::string{lines} + mark, appends_)) {
+    mark_at_ += std::ssize(lines);
+    return;
+  }
+  auto error = errno;
+  write(mark, true);
+  errno = error;
+  check_output(false);
 }
 
 void export_output::add(std::string_view lines) {
-  if (!is_file_)
-    return check_output(write_output(lines));
-  auto text = std::string{lines}.append(incomplete_export_line) + '\n';
-  take_back_mark();
-  check_output(write_output(text));
-  has_mark_ = true;
+  mark_at_ < 0 ? check_output(write_output(lines)) : write_marked(lines);
 }
 
 void export_output::finish() {
   handle_signals(SIG_DFL);
-  take_back_mark();
+  check_output(mark_at_ < 0
+               || (::ftruncate(STDOUT_FILENO, mark_at_) == 0
+                   && ::lseek(STDOUT_FILENO, mark_at_, SEEK_SET) >= 0));
   is_finished_ = true;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace troupe::ctl {
@@ -26,10 +27,10 @@ public:
   void finish();
 
 private:
-  void take_back_mark();
+  void write_marked(std::string_view lines);
 
-  bool is_file_ = false;
-  bool has_mark_ = false;
+  std::int64_t mark_at_ = -1; // its offset; negative unless this is a file
+  bool appends_ = false;
   bool is_finished_ = false;
 };
 

@@ -5,8 +5,8 @@
 #include <troupe/cluster/entity/store/audit.hpp>
 #include <troupe/cluster/replication/checkpoint.hpp>
 #include <troupe/proto/keep.pb.h>
-#include <troupe/runtime/ctl/backup/read_ahead.hpp>
 #include <troupe/runtime/ctl/output/disk_refusals.hpp>
+#include <troupe/runtime/ctl/store/read_ahead.hpp>
 #include <troupe/runtime/store/partition_image.hpp>
 #include <troupe/runtime/store/rocks/rocks_store.hpp>
 #include <troupe/runtime/store/state_format.hpp>

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <vector>
@@ -41,12 +42,14 @@ public:
       put("- = -"); // Boost drops an empty section
       return true;
     }
-    auto end = content.find_first_of("=:");
+    if (is_nested && has_outer_value_) { // it continues that value
+      text.seekp(-1, std::ios::end) << ' ' << content << '\n';
+      return true;
+    }
+    auto end = content.find_first_of(is_nested ? "=" : "=:");
     if (end == content.npos || source_lines.empty())
       return false;
     auto name = boost::to_lower_copy(boost::trim_copy(content.substr(0, end)));
-    if (is_nested && has_outer_value_) // the CLI would join both values
-      return false;
     put((is_nested ? outer_ + '.' : "") + name + '=' + content.substr(end + 1));
     if (!is_nested) {
       outer_ = name;
@@ -86,8 +89,10 @@ std::vector<std::string> words_of(const std::string& text) try {
 } // namespace
 
 std::map<std::string, aws_section> read_aws_file(const std::string& path) {
+  if (std::error_code ignored; !std::filesystem::exists(path, ignored))
+    return {};
   std::ifstream file{path, std::ios::binary};
-  if (!file && errno != ENOENT && errno != ENOTDIR)
+  if (!file)
     throw failure{exit_code::refused,
                   "cannot read " + path + ": " + std::strerror(errno)};
   auto all = (std::ostringstream{} << file.rdbuf()).str();

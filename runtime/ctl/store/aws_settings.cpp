@@ -1,6 +1,8 @@
 #include <troupe/runtime/ctl/store/aws_settings.hpp>
 
 #include <curl/curl.h>
+#include <pwd.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -26,10 +28,6 @@ std::string first_of(std::initializer_list<std::string> values) {
   return found == values.end() ? "" : *found;
 }
 
-std::string expanded(const std::string& path) {
-  return path.starts_with("~/") ? variable("HOME") + path.substr(1) : path;
-}
-
 std::string value_in(const aws_section& section, const std::string& name) {
   auto found = section.find(name);
   return found == section.end() ? "" : found->second;
@@ -38,6 +36,18 @@ std::string value_in(const aws_section& section, const std::string& name) {
 [[noreturn]] void refuse_setting(const std::string& what,
                                  const std::string& hint) {
   throw failure{exit_code::refused, what, hint};
+}
+
+std::string expanded(const std::string& path) {
+  if (path.contains('$') || (path.starts_with('~') && !path.starts_with("~/")))
+    refuse_setting("the path " + path + " is not expanded", "write it in full");
+  if (!path.starts_with('~'))
+    return path;
+  static const std::string home = [] {
+    const auto* user = ::getpwuid(::getuid());
+    return first_of({variable("HOME"), user ? user->pw_dir : ""});
+  }();
+  return home + path.substr(1);
 }
 
 // The value is not shown, because it may be a secret.
@@ -59,6 +69,10 @@ struct aws_profile {
     auto credentials = read_aws_file(expanded(first_of(
         {variable("AWS_SHARED_CREDENTIALS_FILE"), "~/.aws/credentials"})));
     own = credentials[name];
+    if (name == "default" && config.contains(name)
+        && find_aws_section(config, "profile", name))
+      refuse_setting("the AWS config has both [default] and [profile default]",
+                     "keep only one of them");
     if (auto* found = find_aws_section(config, "profile", name))
       configured = *found;
     else if (name == "default")
@@ -203,9 +217,12 @@ s3_location s3_location::read(const std::string& bucket) {
   if (style != "auto" && style != "path" && style != "virtual")
     refuse_setting("the AWS setting addressing_style is not known",
                    "write auto, path or virtual");
-  // The certificate of AWS does not cover a name with further dots.
-  if (style == "virtual"
-      || (style == "auto" && endpoint.empty() && !bucket.contains('.')))
+  // No certificate covers a name with further dots.
+  bool fits_host = !(bucket.contains('.') && out.scheme == "https")
+                   && !out.host.starts_with('[')
+                   && !boost::all(out.host, boost::is_any_of("0123456789.:"));
+  if (fits_host
+      && (style == "virtual" || (style == "auto" && endpoint.empty())))
     out.host = bucket + '.' + out.host;
   else
     out.path += bucket + '/';

@@ -27,6 +27,7 @@ struct s3_location {
   std::string ca_file;
 
   static s3_location read(const std::string& bucket);
+  friend bool operator==(const s3_location&, const s3_location&) = default;
 };
 
 } // namespace troupe::ctl

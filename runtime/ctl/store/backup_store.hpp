@@ -42,7 +42,9 @@ public:
   virtual bool is_remote() const = 0;
 
   /// Sorted by name.
-  virtual std::vector<stored_file> list() = 0;
+  std::vector<stored_file> list() { return list_after({}); }
+  /// The same, but it may leave out the names up to this one.
+  virtual std::vector<stored_file> list_after(const std::string& name) = 0;
   virtual bool has(const std::string& name) = 0;
   /// Returns fewer bytes at the end of the file.
   virtual std::string read(const std::string& name, std::uint64_t offset,

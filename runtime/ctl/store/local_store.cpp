@@ -29,7 +29,7 @@ public:
 
   bool is_remote() const override { return false; }
 
-  std::vector<stored_file> list() override {
+  std::vector<stored_file> list_after(const std::string&) override {
     std::vector<std::string> names;
     if (auto error = files_.list(location(), names); error == -ENOENT)
       throw failure{exit_code::refused, "there is no directory " + location(),

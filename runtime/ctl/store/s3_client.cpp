@@ -153,16 +153,33 @@ s3_response s3_client::attempt(const s3_request& request,
   aws_credentials latest;
   try {
     latest = aws_credentials::read();
-  } catch (const failure&) {
+    if (earlier && latest != *earlier
+        && s3_location::read(bucket_) != transport_.location())
+      throw failure{exit_code::refused, "they are for another endpoint"};
+  } catch (const failure& error) {
     if (!earlier)
       throw;
+    warn_of_renewal(error.what);
     latest = *earlier;
   }
   auto answer = attempt_as(latest, request, silence_max);
   bool is_denied = answer.status >= 400 && answer.status <= 403;
-  return is_denied && earlier && *earlier != latest
-             ? attempt_as(*earlier, request, silence_max)
-             : answer;
+  if (!is_denied || !earlier || *earlier == latest)
+    return answer;
+  auto second = attempt_as(*earlier, request, silence_max);
+  if (second.error.empty())
+    warn_of_renewal(answer.reason);
+  return second;
+}
+
+void s3_client::warn_of_renewal(const std::string& why) {
+  std::lock_guard guard{mutex_};
+  auto now = std::chrono::steady_clock::now();
+  if (now < warns_at_)
+    return;
+  warns_at_ = now + 1min;
+  warn("the earlier credentials are used, because the new ones do not work: "
+       + why.substr(0, 500));
 }
 
 s3_response s3_client::send(const s3_request& request) {
@@ -173,7 +190,8 @@ s3_response s3_client::send(const s3_request& request) {
       std::clamp(std::chrono::ceil<std::chrono::seconds>(patience_), 1s, 30s);
   for (auto pause = 100ms;; pause = std::min(2 * pause, 5000ms)) {
     auto answer = attempt(request, silence_max);
-    if (answer.error.empty() || answer.error == request.tolerated)
+    if (answer.error.empty()
+        || std::ranges::contains(request.tolerated, answer.error))
       return answer;
     auto what = std::string{request.method} + " s3://" + bucket_ + '/'
                 + request.key + ": " + answer.reason.substr(0, 500);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <boost/property_tree/ptree.hpp>
 
@@ -19,8 +20,8 @@ struct s3_request {
   std::map<std::string, std::string> query{};
   std::map<std::string, std::string> headers{}; // by their names in lower case
   std::string_view body{};
-  /// An error with this code is returned, not thrown.
-  std::string_view tolerated{};
+  /// Errors with these codes are returned, not thrown.
+  std::vector<std::string_view> tolerated{};
   /// Only an answer with this XML element is a success. A PUT needs an ETag.
   const char* result = nullptr;
 };
@@ -47,6 +48,7 @@ public:
 private:
   s3_response attempt(const s3_request& request,
                       std::chrono::seconds silence_max);
+  void warn_of_renewal(const std::string& why);
   s3_response attempt_as(const aws_credentials& user, const s3_request& request,
                          std::chrono::seconds silence_max);
 
@@ -55,6 +57,7 @@ private:
   s3_transport transport_;
   std::mutex mutex_;                        // guards the rest
   std::optional<aws_credentials> accepted_; // the latest that have worked
+  std::chrono::steady_clock::time_point warns_at_{};
 };
 
 } // namespace troupe::ctl

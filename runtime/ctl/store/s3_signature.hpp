@@ -17,8 +17,8 @@ struct signed_request {
   /// `x-amz-content-sha256`.
   std::map<std::string, std::string> headers;
 
-  /// Adds the headers of AWS's Signature Version 4. libcurl can do that too,
-  /// but each of its versions signs other requests wrongly.
+  /// Adds the headers of AWS's Signature Version 4. libcurl's own signing is
+  /// not used, because most of its versions have some fault in it.
   void sign(const aws_credentials& with, const std::string& region,
             std::chrono::sys_seconds now);
 };

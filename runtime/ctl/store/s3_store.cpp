@@ -4,7 +4,7 @@
 #include <future>
 
 #include <troupe/runtime/ctl/output/failure.hpp>
-#include <troupe/runtime/ctl/store/s3_client.hpp>
+#include <troupe/runtime/ctl/store/s3_listing.hpp>
 
 namespace troupe::ctl {
 
@@ -12,13 +12,14 @@ namespace {
 
 using header_map = std::map<std::string, std::string>;
 
-// Unlike a read, this needs no further permission and works in an archive.
 bool has_object(s3_client& client, const std::string& key) {
-  auto page = client.send(
-      {.method = "GET",
-       .query = {{"list-type", "2"}, {"max-keys", "1"}, {"prefix", key}},
-       .result = "ListBucketResult"});
-  return page.result.get("Contents.Key", "") == key;
+  return client
+             .send({.method = "GET",
+                    .key = key,
+                    .headers = {{"range", "bytes=0-0"}},
+                    .tolerated = {"NoSuchKey", "InvalidObjectState"}})
+             .error
+         != "NoSuchKey";
 }
 
 /// Uploads a small file at once, and a large one in parts. One part is sent
@@ -61,7 +62,7 @@ public:
                                 .key = key_,
                                 .query = {{"uploadId", upload_}},
                                 .body = list,
-                                .tolerated = "NoSuchUpload",
+                                .tolerated = {"NoSuchUpload"},
                                 .result = "CompleteMultipartUploadResult"});
     upload_.clear();
     // An earlier attempt may have succeeded.
@@ -138,32 +139,8 @@ public:
 
   bool is_remote() const override { return true; }
 
-  std::vector<stored_file> list() override {
-    std::vector<stored_file> all;
-    s3_request request{
-        .method = "GET",
-        .query = {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix_}},
-        .result = "ListBucketResult"};
-    for (;;) {
-      auto page = client_.send(request).result;
-      for (auto& [tag, one] : page)
-        if (auto key = one.get("Key", ""), kind = one.get("StorageClass", "");
-            tag == "Contents" && key.size() > prefix_.size())
-          all.push_back(
-              {key.substr(prefix_.size()), one.get<std::uint64_t>("Size", 0),
-               kind == "GLACIER" || kind == "DEEP_ARCHIVE" ? kind : ""});
-      if (page.get("IsTruncated", "") == "false")
-        break;
-      auto next = page.get("NextContinuationToken", "");
-      if (next.empty() || next == request.query["continuation-token"])
-        throw failure{exit_code::refused,
-                      "the service has not listed " + location()
-                          + " completely",
-                      "check AWS_ENDPOINT_URL"};
-      request.query["continuation-token"] = next;
-    }
-    std::ranges::sort(all, {}, &stored_file::name);
-    return all;
+  std::vector<stored_file> list_after(const std::string& name) override {
+    return list_objects(client_, prefix_, name);
   }
 
   bool has(const std::string& name) override {
@@ -177,7 +154,7 @@ public:
     auto range = "bytes=" + std::to_string(offset) + '-'
                  + std::to_string(offset + bytes - 1);
     auto answer = client_.send(
-        {"GET", prefix_ + name, {}, {{"range", range}}, {}, "InvalidRange"});
+        {"GET", prefix_ + name, {}, {{"range", range}}, {}, {"InvalidRange"}});
     if (answer.status == 200) // it has the whole file
       return answer.body.substr(
           std::min<std::uint64_t>(offset, answer.body.size()), bytes);
@@ -189,7 +166,7 @@ public:
   }
 
   bool remove(const std::string& name) override {
-    return !client_.send({"DELETE", prefix_ + name, {}, {}, {}, "NoSuchKey"})
+    return !client_.send({"DELETE", prefix_ + name, {}, {}, {}, {"NoSuchKey"}})
                 .has_delete_marker;
   }
 

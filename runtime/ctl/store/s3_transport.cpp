@@ -77,6 +77,9 @@ s3_answer s3_transport::send(const signed_request& request,
   auto url = where_.scheme + "://" + where_.host + request.path
              + (request.query.empty() ? "" : '?' + request.query);
   auto headers = list_of_headers(request);
+  free_connections_.acquire();
+  std::unique_ptr<s3_transport, void (*)(s3_transport*)> turn{
+      this, [](auto* self) { self->free_connections_.release(); }};
   silence_watch watch{silence_max};
   s3_answer answer;
   auto owner = take_handle();

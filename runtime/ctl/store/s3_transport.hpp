@@ -3,6 +3,7 @@
 #include <chrono>
 #include <memory>
 #include <mutex>
+#include <semaphore>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,9 @@ struct s3_answer {
 /// Threads: any.
 class s3_transport {
 public:
+  /// Further requests wait.
+  static constexpr std::ptrdiff_t connections_max = 64;
+
   explicit s3_transport(s3_location where);
 
   const s3_location& location() const { return where_; }
@@ -37,6 +41,7 @@ private:
   handle take_handle();
 
   const s3_location where_;
+  std::counting_semaphore<> free_connections_{connections_max};
   std::mutex mutex_; // guards the rest
   std::vector<handle> idle_;
 };

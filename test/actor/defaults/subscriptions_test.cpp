@@ -111,6 +111,8 @@ TEST_CASE("own subscriptions: a handler that fails after a wait gets a gap",
   c.ask<follower>("k", follow("ann")).get().value();
   c.run_for(1s);
   *c.send(beat(GENERATE(2, 4))); // with and without a backlog
+  c.run_for(900ms);
+  CHECK(got == beats::names{"welcome", "tick"});
   c.run_for(5s);
   *c.send(beat());
   c.run_for(1s);

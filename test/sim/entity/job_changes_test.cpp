@@ -235,6 +235,38 @@ TEST_CASE("jobs: payloads may differ under one executable, or if an operator "
   w.check_ran({{1, 1}, {2, 2}, {1, 13}});
 }
 
+TEST_CASE("jobs: an operator accepts one kind of change at a time",
+          "[sim][entity]") {
+  changing_world w;
+  w.release(1, {{1, 100}, {2, 1, Tour::Stage::CHOICE}});
+  w.start_until(1, job_wait::effect);
+  w.release(2, {{1, 5}, {1, 100}, {2, 105}});
+  w.end_wait();
+  for (auto difference : {"another payload", "has probe.Work"}) {
+    CHECK_THAT(w.progress().error(), has_text(difference));
+    CHECK(w.steps_of(w.first) == ids{100});
+    w.command(PendingCommand::ACTION_ACCEPT_CHANGES);
+    w.run_seconds(1);
+  }
+  w.check_ran({{1, 100}, {1, 100}, {2, 105}});
+}
+
+TEST_CASE("jobs: a failed call counts while earlier ones cannot be compared",
+          "[sim][entity]") {
+  changing_world w;
+  w.states[2] = receiver_state::stopped;
+  w.release(0, {{1, 100}, {2, 100}});
+  REQUIRE(start_tours(w, w.office, {}).get());
+  w.run_seconds(1);
+  w.release(1, {{1, 100}, {2, 100}});
+  steps_throw = true;
+  w.states.clear();
+  w.run_seconds(1);
+  w.release(2, {{1, 5}, {1, 100}, {2, 105}});
+  w.end_wait();
+  CHECK(w.is_stalled());
+}
+
 TEST_CASE("jobs: no operator can accept a replay that lacks a finished call",
           "[sim][entity]") {
   changing_world w;

@@ -180,6 +180,17 @@ TEST_CASE_METHOD(mirrored_firm,
 }
 
 TEST_CASE_METHOD(mirrored_firm,
+                 "operator: an idle mirror reports that it cannot check",
+                 "[sim][operator]") {
+  outside.is_down = true;
+  site->cluster.run_for(55s);
+  CHECK_THAT(reported("mirror_lagging"), has_text("it is down"));
+  outside.is_down = false;
+  site->cluster.run_for(10s);
+  CHECK(problems() == "");
+}
+
+TEST_CASE_METHOD(mirrored_firm,
                  "operator: a partition that starts empty erases its rows "
                  "[INV-VIEW-12]",
                  "[sim][operator]") {

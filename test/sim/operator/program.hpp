@@ -39,6 +39,7 @@ struct outside_world {
   /// Each change of the rows, as a log that can lose its end.
   std::vector<std::uint64_t> commits;
   std::uint64_t last_commit = 0;
+  bool is_down = false;
 
   void check(work_kind kind, bool is_fragile) const {
     if (is_fragile && broken.contains(kind))
@@ -243,13 +244,17 @@ using old_account = account<OldBooks>;
 inline void guard_rows(bool writes) {
   using claim = troupe::mirror_guard::claim;
   auto* guard = troupe::mirror_guard::current();
+  if (outside.is_down)
+    throw std::runtime_error{"it is down"};
   if (!guard)
     return;
   if (outside.owner.empty() || guard->may_take() == claim::any
       || (guard->may_take() == claim::lineage
           && guard->lineage() == outside.lineage)) {
-    outside.owner = guard->owner();
+    auto earlier = std::exchange(outside.owner, guard->owner());
     outside.lineage = guard->lineage();
+    if (!earlier.empty() && earlier != outside.owner)
+      throw troupe::destination_behind{};
   }
   if (outside.owner != guard->owner())
     throw troupe::destination_taken{"the rows have another owner"};

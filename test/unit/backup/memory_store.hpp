@@ -17,7 +17,7 @@ public:
 
   bool is_remote() const override { return is_remote_; }
 
-  std::vector<ctl::stored_file> list() override {
+  std::vector<ctl::stored_file> list_after(const std::string&) override {
     ++requests;
     std::vector<ctl::stored_file> all;
     for (auto& [name, bytes] : files)

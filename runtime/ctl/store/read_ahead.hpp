@@ -9,6 +9,8 @@ namespace troupe::ctl {
 
 /// So many requests to object storage run at once, each for up to 8 MiB.
 inline constexpr std::size_t parallel_reads = 32;
+/// For each of two nested levels: partitions, and the pieces of one.
+inline constexpr std::size_t nested_reads = 6;
 
 /// Yields `read(0)` to `read(count - 1)` in order, and runs some of the next
 /// ones meanwhile, each on its own thread. With a `width` of 1 it uses none.
