@@ -1,4 +1,4 @@
-troupe_library(troupe_text)
+troupe_library(troupe_text Boost::headers)
 add_subdirectory(raft)
 add_subdirectory(group)
 add_subdirectory(map)

@@ -1,48 +1,46 @@
 #pragma once
 
+#include <expected>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include <troupe/cluster/assert.hpp>
 
 namespace troupe {
 
-/// A value, or the error that says why there is none. Errors can be printed:
-/// whoever takes one for a value ends the process with its text.
+// GCC 16 warns about the inactive member when it inlines a move.
+#ifndef __clang__
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
+
+/// A `std::expected` that an error converts to, and whose accessors check in
+/// every build. Taking the value of an error ends the process with its text.
 template <class T, class Error>
-class [[nodiscard]] basic_result {
+class [[nodiscard]] basic_result : public std::expected<T, Error> {
+  using base = std::expected<T, Error>;
+
 public:
-  basic_result(T value) : value_(std::move(value)) {}
-  basic_result(Error error) : value_(std::move(error)) {}
+  basic_result() requires std::is_void_v<T>
+  = default;
+  basic_result(std::conditional_t<std::is_void_v<T>, base, T> value)
+      : base(std::move(value)) {}
+  basic_result(Error error) : base(std::unexpect, std::move(error)) {}
 
-  explicit operator bool() const { return value_.index() == 0; }
-
-  T& operator*() {
-    TROUPE_ASSERT(value_.index() == 0, "{}", std::get<1>(value_));
-    return std::get<0>(value_);
+  decltype(auto) operator*(this auto&& self) {
+    TROUPE_ASSERT(self.has_value(), "{}", self.error());
+    return self.value();
   }
-  const T& operator*() const {
-    return const_cast<basic_result&>(*this).operator*();
-  }
-  T* operator->() { return &**this; }
-  const T* operator->() const { return &**this; }
+  auto* operator->(this auto&& self) { return &*self; }
 
   const Error& error() const {
-    TROUPE_ASSERT(value_.index() == 1, "asked a value, not an error ({})",
-                  value_.index());
-    return std::get<1>(value_);
+    TROUPE_ASSERT(!this->has_value(), "a value is taken for an error");
+    return base::error();
   }
-
-private:
-  std::variant<T, Error> value_;
 };
 
-template <class Error>
-class [[nodiscard]] basic_result<void, Error>
-    : public basic_result<std::monostate, Error> {
-public:
-  using basic_result<std::monostate, Error>::basic_result;
-  basic_result() : basic_result(std::monostate{}) {}
-};
+#ifndef __clang__
+#pragma GCC diagnostic pop
+#endif
 
 } // namespace troupe

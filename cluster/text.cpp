@@ -2,42 +2,23 @@
 
 #include <algorithm>
 
+#include <boost/locale/utf.hpp>
+
 namespace troupe {
 
 namespace {
+
+namespace utf = boost::locale::utf;
 
 constexpr std::string_view unreadable = "\xef\xbf\xbd"; // U+FFFD
 constexpr std::string_view cut = "...";
 
 // The bytes of the UTF-8 character that the text begins with; 0: with none.
 std::size_t first_character(std::string_view text) {
-  auto byte = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u;
-  };
-  auto first = byte(0), second = byte(1);
-  std::size_t size = 1;
-  unsigned least = 0x80, most = 0xbf; // of the second
-  if (first < 0x80)
-    return 1;
-  if (first >= 0xc2 && first <= 0xdf) {
-    size = 2;
-  } else if (first >= 0xe0 && first <= 0xef) {
-    size = 3;
-    least = first == 0xe0 ? 0xa0 : least;
-    most = first == 0xed ? 0x9f : most;
-  } else if (first >= 0xf0 && first <= 0xf4) {
-    size = 4;
-    least = first == 0xf0 ? 0x90 : least;
-    most = first == 0xf4 ? 0x8f : most;
-  } else {
-    return 0;
-  }
-  if (second < least || second > most)
-    return 0;
-  for (std::size_t i = 2; i < size; ++i)
-    if ((byte(i) & 0xc0) != 0x80)
-      return 0;
-  return size;
+  auto end = text.begin();
+  auto code = utf::utf_traits<char>::decode(end, text.end());
+  return code == utf::illegal || code == utf::incomplete ? 0
+                                                         : end - text.begin();
 }
 
 } // namespace
@@ -58,14 +39,29 @@ std::string for_people(std::string_view text, std::size_t bytes_max) {
   return out;
 }
 
+static std::size_t valid_utf8_bytes(std::string_view text) {
+  std::size_t count = 0;
+  while (auto size = first_character(text.substr(count)))
+    count += size;
+  return count;
+}
+
 bool is_valid_utf8(std::string_view text) {
-  while (!text.empty()) {
-    auto size = first_character(text);
-    if (size == 0)
-      return false;
-    text.remove_prefix(size);
-  }
-  return true;
+  return valid_utf8_bytes(text) == text.size();
+}
+
+std::string_view without_byte_order_mark(std::string_view text) {
+  while (text.starts_with("\ufeff"))
+    text.remove_prefix(3);
+  return text;
+}
+
+std::expected<std::string_view, std::size_t> as_text(std::string_view bytes) {
+  auto valid =
+      bytes.substr(0, std::min(valid_utf8_bytes(bytes), bytes.find('\0')));
+  if (valid.size() < bytes.size())
+    return std::unexpected{1 + std::ranges::count(valid, '\n')};
+  return without_byte_order_mark(bytes);
 }
 
 std::string list_of(const std::vector<std::string>& names,

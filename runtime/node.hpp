@@ -220,8 +220,8 @@ public:
 
   /// Sends every event from now on to `who`, as a message (troupe::event), in
   /// the order of their numbers: the cluster's, and those of this node alone,
-  /// which include a dead letter for each message that reached nobody. While it
-  /// has 4096 to handle it misses what comes: those numbers are left out.
+  /// which include a dead letter for each message that reached nobody. An event
+  /// of the kind `gap` replaces those that it misses, as for an observer.
   /// A second call for the same actor changes nothing.
   void subscribe(const caf::actor& who);
 

@@ -49,7 +49,7 @@ public:
   }
 
   /// Calls `f` for each event that happens after the start of this process, in
-  /// order. `f` must not block.
+  /// order, or for a `gap` in place of several. `f` must not block.
   void on_event(std::function<void(const event&)> f);
   /// Calls `f` on the main thread once the node has joined its cluster. It may
   /// block; signals are handled after it returns.

@@ -232,12 +232,11 @@ if(TROUPE_BUILD_SAMPLES)
     LABELS unit TIMEOUT ${time_limit})
   set(upgrade ${CMAKE_CURRENT_SOURCE_DIR}/chaos/upgrade/from_release ${PROJECT_BINARY_DIR})
   add_test(NAME upgrade COMMAND ${upgrade} a0627170 quick)
-  add_test(NAME upgrade_previous COMMAND ${upgrade} d9c15c11 quick)
-  add_test(NAME upgrade_old COMMAND ${upgrade} 2498a174 quick)
-  add_test(NAME upgrade_older COMMAND ${upgrade} 600f44ab demo)
-  set_tests_properties(upgrade upgrade_previous upgrade_old upgrade_older PROPERTIES
+  add_test(NAME upgrade_stopped COMMAND ${upgrade} d9c15c11 quick)
+  set_tests_properties(upgrade upgrade_stopped PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 4 SKIP_RETURN_CODE 77)
-  long_only(upgrade upgrade_previous upgrade_old upgrade_older)
+  long_only(upgrade upgrade_stopped)
+  add_cluster_test(upgrade_old_data upgrade/releases_test.py)
 endif()
 if(NOT TROUPE_SANITIZE)
   add_test(NAME unit_rocks_current

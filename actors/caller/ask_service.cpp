@@ -46,7 +46,7 @@ void ask_service::inherit(calls::call& request) {
 }
 
 static partition_id target_of(const region_plane& region,
-                                 const calls::call& request) {
+                              const calls::call& request) {
   return request.partition ? *request.partition
                            : region.partition_for(request.key);
 }
@@ -56,10 +56,8 @@ shared_limit::user ask_service::share_of(const region_plane& region,
                                          const calls::call& request) const {
   if (open_.size() < open_asks_max / 8)
     return {};
-  return shared_limit::user::of(
-      region.name,
-      target_of(region, request),
-      request.key);
+  return shared_limit::user::of(region.name, target_of(region, request),
+                                request.key);
 }
 
 failure ask_service::check(const calls::call& request,
@@ -151,8 +149,7 @@ errc ask_service::send(region_plane& region, calls::call& request) {
     context = home_context(*region.router->ctrl(), actor_of(request).context());
     partition_key at{};
     if (handling_now())
-      at = {region_id{region.id},
-            target_of(region, request)};
+      at = {region_id{region.id}, target_of(region, request)};
     if (request.done)
       message->mid = await_response(request, request.timeout, {}, at);
   } else if (request.done) {

@@ -147,16 +147,6 @@ caf::behavior coordinator_actor::make_behavior() {
   };
 }
 
-void coordinator_actor::follow_level() {
-  auto level = core_->map().level();
-  if (level == plane_.level())
-    return;
-  if (auto* replication = plane_.replication())
-    replication->set_level(level);
-  plane_.set_level(level);
-  plane_.addresses().monitor_again();
-}
-
 // Before any partition starts.
 void coordinator_actor::follow_releases_and_losses() {
   auto& map = core_->map();
@@ -173,7 +163,7 @@ void coordinator_actor::follow_losses(const region_record& region) {
 
 void coordinator_actor::perform() {
   plane_.set_cluster_clock(core_->clock().offset()); // before any lease
-  follow_level();
+  plane_.set_level(core_->map().level());
   if (core_->map().version() != plane_.map_version())
     follow_releases_and_losses();
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
@@ -467,10 +457,10 @@ void coordinator_actor::on(const lease_extended& x) {
 }
 
 void coordinator_actor::on(const happened& x) {
-  if (x.view && x.is_history)
-    plane_.views().skip_to(*x.view);
-  else if (x.view)
+  if (x.view && !x.is_history)
     plane_.views().publish(*x.view, x.events);
+  else if (auto count = x.view ? plane_.views().skip_to(*x.view) : 0)
+    ports_.missed_events(count, x.view->seq());
   for (auto& event : x.events)
     x.is_history ? ports_.had_happened(event) : ports_.happened(event);
 }

@@ -109,7 +109,6 @@ private:
   };
 
   boot_time begin() { return begun_ = now(); }
-  void follow_level();
   void follow_releases_and_losses();
   void follow_losses(const region_record& region);
   void plan_tick();

@@ -53,6 +53,9 @@ public:
   virtual void happened(const proto::Event& event) = 0;
   /// While this node did not follow the log.
   virtual void had_happened(const proto::Event& /*event*/) {}
+  /// The node has caught up from a snapshot, past this many events.
+  virtual void missed_events(std::uint64_t /*count*/,
+                             std::uint64_t /*last_seq*/) {}
   virtual void command_done(const proto::CommandReply& reply) = 0;
   virtual void stop_process(const failure& why) = 0;
   /// It has failed, and ends. These partitions are about to.

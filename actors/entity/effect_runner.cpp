@@ -7,6 +7,7 @@
 
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_client.hpp>
+#include <troupe/actors/entity/old_jobs.hpp>
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/ask_sink.hpp>
@@ -269,7 +270,7 @@ void effect_runner::finished(const std::string& lane, const item& done,
     return;
   }
   auto& entry = *needed;
-  if (is_effect && done.source->takes_failures) {
+  if (is_effect) {
     bool has_more = queue_.pop(lane);
     guard.unlock();
     done.source->add_result(
@@ -356,6 +357,18 @@ void effect_runner::run_effect(const item& next, const outgoing& entry) {
     span->end(errc::none);
 }
 
+// Makes the query or ask that a job awaits.
+static void call_for_job(entity_service& node, const outgoing& entry,
+                         const completion& done) {
+  auto request = entry.awaited->request;
+  request.payload = entry.payload;
+  if (!entry.awaited->is_one_way)
+    request.done = done;
+  auto code = node.start(std::move(request));
+  if (entry.awaited->is_one_way)
+    done({code, {}, code == errc::none ? "" : to_string(code)});
+}
+
 void effect_runner::run_call(const item& next, const outgoing& entry,
                              const report& done) {
   auto finish = [source = next.source, number = entry.number,
@@ -368,8 +381,9 @@ void effect_runner::run_call(const item& next, const outgoing& entry,
   };
   if (entry.awaited)
     return call_for_job(caller_, entry, finish);
-  call_job(caller_, entry, id_of(next.source->id(), entry), now_of(plane_).wall,
-           std::bind_front(&effect_runner::may_call, this, next), finish);
+  attempt_old_job(
+      caller_, entry, id_of(next.source->id(), entry), now_of(plane_).wall,
+      std::bind_front(&effect_runner::may_call, this, next), finish);
 }
 
 void effect_runner::send_message(const item& next, const outgoing& entry,

@@ -11,8 +11,8 @@
 
 #include <troupe/actors/caller/event_loop.hpp>
 #include <troupe/actors/entity/effect_pool.hpp>
-#include <troupe/actors/entity/job_call.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
+#include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
 #include <troupe/cluster/entity/effects/effect_queue.hpp>
 

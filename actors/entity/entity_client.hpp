@@ -63,9 +63,6 @@ public:
 
 private:
   bool is_durable(std::string_view region) override;
-  bool takes_impatient_batches() override {
-    return plane_.level() >= map_level_impatient_batches;
-  }
   bool takes_deadlines() override {
     return plane_.level() >= map_level_deadlines;
   }
@@ -74,12 +71,10 @@ private:
   node_id owner_of(std::string_view region, partition_id partition) override;
   void ask(std::string_view region, partition_id partition, request_kind kind,
            std::string bytes, completion done) override;
-  bool supports_views() override { return plane_.level() >= map_level_queues; }
   bool is_deleted(std::string_view region) override {
     auto* found = plane_.find(region);
     return !found || found->deleted;
   }
-  bool supports_undo() override { return plane_.level() >= map_level_undo; }
   bool has_stopped() override { return stopped_; }
   void report_mistake(std::string_view region,
                       const std::string& text) override {

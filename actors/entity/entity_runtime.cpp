@@ -35,13 +35,16 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
     sum.backlog_key = found.longest_key;
   }
   if (auto& job = found.stalled_job;
-      job && job->progress().idle_ms() >= sum.job.idle_ms) {
+      job
+      && std::pair{job->progress().has_changed(), job->progress().idle_ms()}
+             >= std::pair{sum.job.has_changed, sum.job.idle_ms}) {
     auto& progress = job->progress();
     proto::Job request;
     std::ignore = request.ParseFromString(job->payload());
-    sum.job = {request.type(),     progress.entity(),
-               progress.idle_ms(), progress.waits_for(),
-               progress.error(),   progress.error_region()};
+    sum.job = {request.type(),        progress.entity(),
+               progress.idle_ms(),    progress.waits_for(),
+               progress.error(),      progress.error_region(),
+               progress.has_changed()};
   }
   sum.overdue_holds += found.holds.count;
   sum.held_key = std::max(sum.held_key, found.holds.key);
@@ -282,9 +285,6 @@ entity_backlog entity_runtime::backlog() {
   for (auto& [region, sum] : out.regions) {
     sum.mirrors = effects_.mirrors_of(region);
     sum.missing_views = views_.missing_in(region);
-    sum.views_await_level =
-        plane_.level() < map_level_queues
-        && !(sum.mirrors.empty() && find_type(region)->indexes.empty());
   }
   auto before = plane_.now() - stalled_after;
   for (auto& [region, error] : client_.stalled_since(before))

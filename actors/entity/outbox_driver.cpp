@@ -65,7 +65,6 @@ void outbox_driver::publish() {
   auto& data = host_.data();
   if (runtime_.is_simulated)
     link_->is_idle = host_.is_idle();
-  link_->takes_failures.store(data.has(capability::paged_queues), relaxed);
   link_->stored_bytes.store(data.bytes(), relaxed);
   link_->stored_bytes_max.store(data.bytes_max(), relaxed);
   link_->parked_entities.store(data.queues().total_of().parked_queues, relaxed);

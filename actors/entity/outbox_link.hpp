@@ -138,8 +138,6 @@ public:
   std::atomic<std::size_t> stored_bytes_max{SIZE_MAX};
   std::atomic<bool> is_idle{false}; // only in simulations
   bool needs_lease = true;
-  /// The partition schedules the retries of its effects.
-  std::atomic<bool> takes_failures{false};
   /// A wake-up is in the partition's mailbox.
   std::atomic<bool> is_woken{false};
 

@@ -197,8 +197,7 @@ caf::behavior feed_reader::make_behavior() {
     recorded_ = read_record(what);
   });
   on_save([this] {
-    return to_proto(core_ ? core_->now_at() : recorded_, plane_.level())
-        .SerializeAsString();
+    return to_proto(core_ ? core_->now_at() : recorded_).SerializeAsString();
   });
   on_start([this](troupe::epoch) { begin(); });
   before_stop([this] {
@@ -315,8 +314,7 @@ void feed_reader::begin() {
 // What is on its way when an owner is lost runs again: in a durable region that
 // changes nothing, others are to do one message twice at most.
 std::uint32_t feed_reader::at_once() const {
-  bool known = plane_.level() >= map_level_followers; // to all nodes
-  return known && to_->durable ? 64 : 1;
+  return to_->durable ? 64 : 1;
 }
 
 // Some with each tick, as there may be a million.
@@ -419,7 +417,7 @@ void feed_reader::record_now() {
 // False: the disk has no room. It reads on: an old record costs repetition.
 bool feed_reader::write_record(const feed::record& next) {
   try {
-    persist({}, to_proto(next, plane_.level()));
+    persist({}, to_proto(next));
     recorded_ = next;
     return true;
   } catch (const refusal_thrown&) {

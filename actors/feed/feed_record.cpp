@@ -1,10 +1,8 @@
 #include <troupe/actors/feed/feed_record.hpp>
 
-#include <troupe/cluster/map/types.hpp>
-
 namespace troupe {
 
-proto::FeedRecord to_proto(const feed::record& from, std::uint32_t level) {
+proto::FeedRecord to_proto(const feed::record& from) {
   proto::FeedRecord to;
   to.set_created(from.created);
   to.set_series(from.series);
@@ -17,8 +15,7 @@ proto::FeedRecord to_proto(const feed::record& from, std::uint32_t level) {
     late.set_partition(one.partition);
     late.set_from(one.from);
     late.set_stored(one.stored);
-    if (level >= map_level_containment)
-      late.set_backlog(one.backlog);
+    late.set_backlog(one.backlog);
   }
   to.set_partitions(from.partitions);
   to.mutable_skipped()->Add(from.skipped.begin(), from.skipped.end());

@@ -5,8 +5,7 @@
 
 namespace troupe {
 
-/// Writes only the fields that all nodes know at this map level.
-proto::FeedRecord to_proto(const feed::record& from, std::uint32_t level);
+proto::FeedRecord to_proto(const feed::record& from);
 feed::record read_record(const proto::FeedRecord& from);
 
 } // namespace troupe

@@ -24,9 +24,10 @@ struct entity_backlog {
     std::string waits_for;
     std::string error; // data of `error_region`
     std::string error_region;
+    bool has_changed = false; // so it cannot continue by itself
   };
   struct totals {
-    idle_job job; // that is not paused, and has made no progress for longest
+    idle_job job; // not paused; changed, or else idle for longest
     std::size_t parked_entities = 0;
     std::size_t largest_bytes = 0; // of a partition
     std::size_t bytes_max = 0;
@@ -43,7 +44,6 @@ struct entity_backlog {
     /// Keys whose recorded replies have reached their quota.
     std::size_t keys_over_quota = 0;
     std::size_t paused_partitions = 0; // that have any pause
-    bool views_await_level = false;
     std::size_t overdue_holds = 0;
     std::string held_key; // of one of them; users' data
     std::size_t overdue_receipts = 0;

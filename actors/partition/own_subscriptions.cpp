@@ -309,7 +309,7 @@ void own_subscriptions::tick() {
   next_tick_ = boot_time::max();
   auto& plane = self_.plane();
   for (auto name : hub_->regions())
-    if (auto why = topics::check_region(plane, *plane.find(name)))
+    if (auto why = topics::check_region(*plane.find(name)))
       hub_->end(name, why);
   hub_->tick(plane.now());
   count_stalled(false);

@@ -11,7 +11,7 @@ enum class element_kind : std::uint8_t {
   registered = 3,
   error = 4,
   message = 5,
-  handle = 6, // from map level 16 on
+  handle = 6,
 };
 
 /// How deep messages may hold messages.

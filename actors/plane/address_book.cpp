@@ -22,12 +22,6 @@ public:
       : plane_(plane), lifetime_(plane.lifetime()) {}
 
   payload_result<Address> encode(const caf::strong_actor_ptr& actor) override {
-    if (plane_.level() < map_level_topics)
-      return payload_error{
-          payload_error_kind::unsupported_type,
-          "an actor handle can travel only from map level "
-              + std::to_string(map_level_topics)
-              + " on: upgrade all nodes, then run troupectl upgrade finish"};
     return actor ? plane_.addresses().address_of(actor) : Address{};
   }
 
@@ -116,8 +110,6 @@ void address_book::monitor(node_start home, std::uint64_t actor) {
     return;
   if (home == self())
     return watch(home, home, actor);
-  if (plane_.level() < map_level_topics)
-    return;
   proto::Monitor request;
   request.set_incarnation(home.started.value);
   request.set_actor(actor);
@@ -127,7 +119,7 @@ void address_book::monitor(node_start home, std::uint64_t actor) {
 
 void address_book::monitor_again(node_id home) {
   for (auto [node, actor] : plane_.senders().monitored_stand_ins())
-    if (!home || node.node == home)
+    if (node.node == home)
       monitor(node, actor);
 }
 

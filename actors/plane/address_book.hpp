@@ -42,8 +42,7 @@ public:
   /// Somebody has attached to the stand-in of this actor.
   void monitor(node_start home, std::uint64_t actor);
   /// Repeats the requests that a link may have lost, or could not carry yet.
-  /// Without a node, those to all nodes.
-  void monitor_again(node_id home = {});
+  void monitor_again(node_id home);
   void on_monitor(node_start from, std::string_view frame);
   void on_down(node_id from, std::string_view frame);
   /// Learns of the exits of the actors that `sender_table::mark_subscriber`

@@ -54,13 +54,9 @@ sender_table::stand_in(caf::actor_system& sys, data_plane& plane,
   if (in.last && in.last->first == key)
     return in.last->second;
   if (in.stand_ins.size() > stand_ins_max + 2 * in.in_use) {
-    // Below this level, no node reports the exit that would end a monitored
-    // one.
-    bool keeps_monitored = plane.level() >= map_level_topics;
-    in.take_out(unused, [&](auto&, auto& one) {
+    in.take_out(unused, [](auto&, auto& one) {
       return one.strong_refs == 1
-             && !(keeps_monitored
-                  && static_cast<remote_sender*>(one.get())->is_monitored());
+             && !static_cast<remote_sender*>(one.get())->is_monitored();
     });
     in.in_use = in.stand_ins.size();
   }

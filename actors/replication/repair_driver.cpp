@@ -143,8 +143,7 @@ void repair_driver::on_request(node_id to, const std::string& frame) {
   if (piece) {
     out.set_total(piece->total());
     out.set_piece(*piece->bytes());
-    if (deps_.may_stream)
-      set_entry(*out.mutable_streamed(), piece->last());
+    set_entry(*out.mutable_streamed(), piece->last());
   } else {
     set_entry(*out.mutable_kept(),
               leftover_replica::of(deps_.log.summary_of(need.key)).committed);

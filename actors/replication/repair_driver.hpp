@@ -35,7 +35,6 @@ public:
     std::function<void(partition_key, node_id)> repair_refused;
     /// Another node knows that this entry is committed.
     std::function<void(partition_key, entry_id)> learn_commit;
-    const std::atomic<bool>& may_stream;
   };
   /// `serial`: as in `repair_scheduler`.
   repair_driver(dependencies deps, std::uint64_t serial);

@@ -31,8 +31,7 @@ replication_driver::replication_driver(dependencies deps)
                 },
                 [this](partition_key key, entry_id last) {
                   post([=, this] { core_.learn_commit(key, last); });
-                },
-                may_stream_},
+                }},
                deps_.config.started.value << 40),
       core_(deps_.config, deps_.log,
             [this](std::string_view records) {
@@ -488,7 +487,7 @@ void replication_driver::send(node_id to, frame_kind kind,
 void replication_driver::read(gap missing) {
   deps_.log.in_background([this, missing = std::move(missing)]() mutable {
     auto began = deps_.now();
-    auto data = deps_.log.read_missing(missing, may_stream_);
+    auto data = deps_.log.read_missing(missing);
     auto pause = missing.rest && !missing.blocks_commits
                      ? pacer_.pause_after(began, deps_.now())
                      : boot_time{};

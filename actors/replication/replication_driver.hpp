@@ -77,9 +77,6 @@ public:
   std::vector<node_id> slow_disks() const override { return slow_disks_; }
   std::set<node_id> damaged_nodes() override;
 
-  void set_level(std::uint32_t level) {
-    may_stream_ = level >= map_level_streams;
-  }
   /// A null pointer removes the partition's standby.
   void set_standby(partition_key key, log_client_ptr standby);
   /// Runs the task once all earlier records are synced.
@@ -134,7 +131,6 @@ private:
   void read(gap missing);
 
   dependencies deps_;
-  std::atomic<bool> may_stream_{false};
   copy_pacer pacer_;
   repair_driver repairs_;
   std::atomic<bool> is_stopped_{false};

@@ -17,25 +17,17 @@ failure above_limit(errc code, const char* what, std::size_t bytes,
           {}};
 }
 
-// Before its first lease, a node's map may be old.
-failure check_region(const data_plane& plane, const region_plane& region) {
+failure check_region(const region_plane& region) {
   if (region.deleted)
     return {
         errc::unknown_region, "region '" + region.name + "' was deleted", {}};
-  if (plane.lease_end() != boot_time{0} && plane.level() < map_level_topics)
-    return {errc::conflict,
-            "subscriptions need map level " + std::to_string(map_level_topics)
-                + ", but the cluster is at level "
-                + std::to_string(plane.level())
-                + ": upgrade all nodes, then run troupectl upgrade finish",
-            {}};
   return {};
 }
 
 failure check_subscription(const data_plane& plane, const region_plane& region,
                            std::string_view key, const subscription& one,
                            std::size_t count) {
-  auto why = check_region(plane, region);
+  auto why = check_region(region);
   if (!why)
     why = above_limit(
         errc::key_too_long, "the key", key.size(),
@@ -53,8 +45,7 @@ failure check_subscription(const data_plane& plane, const region_plane& region,
 }
 
 key_layout usable_layout(const data_plane& plane, const region_plane& region) {
-  bool is_ready = plane.lease_end() != boot_time{0} && region.id != 0
-                  && plane.level() >= map_level_topics;
+  bool is_ready = plane.lease_end() != boot_time{0} && region.id != 0;
   return is_ready ? region.layout() : key_layout{0, 0};
 }
 

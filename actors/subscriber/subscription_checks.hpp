@@ -11,7 +11,7 @@ namespace troupe::topics {
 failure above_limit(errc code, const char* what, std::size_t bytes,
                     std::size_t limit);
 /// Why the region's subscriptions must end.
-failure check_region(const data_plane& plane, const region_plane& region);
+failure check_region(const region_plane& region);
 /// Why a hub that has `count` subscriptions refuses this one.
 failure check_subscription(const data_plane& plane, const region_plane& region,
                            std::string_view key, const subscription& one,

@@ -188,8 +188,6 @@ void subscription_service::count(const region_plane& region,
                                  std::optional<std::string> key,
                                  count_callback done) {
   poster()([this, &region, key = std::move(key), done = std::move(done)] {
-    if (plane_.level() < map_level_topics) // an owner may not know the request
-      return done({});
     requester_.count(region, key, done);
   });
 }
@@ -289,8 +287,7 @@ void subscription_service::tick() {
   auto now = plane_.now();
   for (auto name : hub_.regions()) {
     auto& region = *plane_.find(name);
-    if (auto why =
-            is_stopped_ ? node_is_stopping() : check_region(plane_, region))
+    if (auto why = is_stopped_ ? node_is_stopping() : check_region(region))
       hub_.end(name, why);
     region.meter->stalled_sessions = hub_.stalled_sessions(now, name);
   }

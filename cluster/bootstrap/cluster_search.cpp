@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <troupe/cluster/bootstrap/codec.hpp>
+#include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::boot {
 
@@ -17,13 +18,7 @@ constexpr std::size_t uuids_max = 4096;
 } // namespace
 
 std::string to_hex(const cluster_id& x) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string result;
-  for (auto byte : x.bytes) {
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
-  }
-  return result;
+  return troupe::to_hex(x.bytes);
 }
 
 cluster_search::cluster_search(const bootstrap_config& config)

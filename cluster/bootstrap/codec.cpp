@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/proto/bootstrap.pb.h>
 
 namespace troupe::boot {
@@ -13,42 +14,15 @@ constexpr std::size_t members_max = 4096;
 constexpr std::size_t labels_max = 256;
 constexpr std::size_t sentence_bytes_max = 4096;
 
-// Continuation bytes that follow a first byte; none: not a first byte.
-std::optional<int> continuation(unsigned char first) {
-  if (first < 0x80)
-    return 0;
-  if (first >= 0xc2 && first <= 0xdf)
-    return 1;
-  if (first >= 0xe0 && first <= 0xef)
-    return 2;
-  if (first >= 0xf0 && first <= 0xf4)
-    return 3;
-  return std::nullopt;
-}
-
-// UTF-8 without control characters.
+// UTF-8 without the control characters of ASCII and Latin-1.
 bool printable(std::string_view x) {
-  while (!x.empty()) {
-    auto first = static_cast<unsigned char>(x[0]);
-    auto more = continuation(first);
-    if (!more || first < 0x20 || first == 0x7f
-        || x.size() <= static_cast<std::size_t>(*more))
-      return false;
-    std::uint32_t code = first & (0xffu >> (*more + 2));
-    for (int i = 1; i <= *more; ++i) {
-      auto byte = static_cast<unsigned char>(x[i]);
-      if ((byte & 0xc0) != 0x80)
-        return false;
-      code = code << 6 | (byte & 0x3fu);
-    }
-    // Overlong forms, surrogates, control characters of Latin-1, the end.
-    if ((*more == 1 && code < 0xa0) || (*more == 2 && code < 0x800)
-        || (*more == 3 && (code < 0x10000 || code > 0x10ffff))
-        || (code >= 0xd800 && code <= 0xdfff))
-      return false;
-    x.remove_prefix(1 + static_cast<std::size_t>(*more));
-  }
-  return true;
+  auto is_latin_control = [](unsigned char first, unsigned char second) {
+    return first == 0xc2 && second < 0xa0;
+  };
+  return is_valid_utf8(x)
+         && std::ranges::none_of(
+             x, [](unsigned char c) { return c < 0x20 || c == 0x7f; })
+         && std::ranges::adjacent_find(x, is_latin_control) == x.end();
 }
 
 bool valid_sentence(std::string_view x) {

@@ -98,7 +98,7 @@ std::optional<founding_set> founding_council::next_vote(time_point now) const {
   return set;
 }
 
-// Who is of the first release founds as it always did.
+// A stored set of level 1 has no first index.
 void founding_council::set_beginning(founding_set& set) const {
   auto index = own_.clock_ms;
   auto level = own_.map_level;

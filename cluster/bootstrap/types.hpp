@@ -46,8 +46,7 @@ struct introduction {
   boot::address address; // where others reach it
   std::uint32_t protocol_min = 1;
   std::uint32_t protocol_max = 1;
-  // When it started, since 2025, and the newest level of the map that it reads;
-  // 0 and 1: the first release, which does not say.
+  // When it started, since 2025, and the newest level of the map that it reads.
   std::uint64_t clock_ms = 0;
   std::uint32_t map_level = 1;
 

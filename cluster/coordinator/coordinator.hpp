@@ -176,12 +176,9 @@ private:
   bool is_kept(partition_key key, const shard_map& map) const;
   failure accept_loss(boot_time now, proto::PartitionRow&,
                       const shard_map&) const;
-  failure prepare_containment(proto::MapCommand&, const std::string& cause,
-                              const shard_map&) const;
+  void prepare_containment(proto::MapCommand&, const std::string& cause) const;
   failure weights_refusal(const proto::ConfigureRegion&,
                           const shard_map&) const;
-  static failure level_lacks(const shard_map&, std::uint32_t level,
-                             const std::string& what);
   static failure size_refusal(std::size_t bytes);
   failure region_refusal(const proto::ConfigureRegion&, const shard_map&) const;
   failure start_refusal(const proto::CommandRequest&, const shard_map&) const;

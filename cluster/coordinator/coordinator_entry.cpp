@@ -41,6 +41,10 @@ std::optional<proposal> coordinator::next(boot_time now, std::uint64_t time_us,
     return std::nullopt;
   entry_builder b{now, map, members, {}, entry_max_, {}};
   b.out.entry.set_time_us(time_us);
+  if (map.level() < map_level_oldest) { // [INV-UPGRADE-3]
+    b.add().mutable_raise_level()->set_level(map_level_newest);
+    return std::move(b.out);
+  }
   membership_.add_removals(b);
   membership_.add_nodes(b);
   auto leaves = membership_.add_leaves(b);

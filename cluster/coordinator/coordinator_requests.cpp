@@ -9,14 +9,6 @@
 
 namespace troupe {
 
-// Nodes of version 0.2 would end at an entry that has one of them.
-static void clear_later_backup_fields(proto::MapCommand& command) {
-  if (command.has_backup_taken())
-    return command.mutable_backup_taken()->clear_interval_ms();
-  command.mutable_restore()->clear_absent();
-  command.mutable_restore()->clear_deleted_regions();
-}
-
 namespace {
 
 bool is_containment(const proto::MapCommand& what) {
@@ -52,7 +44,7 @@ failure settings_refusal(const proto::RegionSettings& said,
   auto* region = map.region(mine.name);
   if (region && said.any_durability())
     mine.durability = region->settings.durability;
-  if (region && !region->agrees(mine, map.level()))
+  if (region && !region->agrees(mine))
     return other_settings(mine, region->settings);
   return {};
 }
@@ -91,16 +83,13 @@ void coordinator::request(boot_time now, command_origin from,
       refused = start_refusal(what, map);
       if (refused)
         membership_.forget_refused(from.node, map);
-      // Releases that do not know it would end.
-      if (map.level() < map_level_wishes)
-        entry.command.mutable_node_up()->clear_reserved();
     } else if (what.map().has_announce_region()) {
       // The rest is looked at when it is applied.
       auto& said = what.map().announce_region().settings();
       auto* region = map.region(said.name());
       entry.of = region_id{what.of_region()};
       entry.command.mutable_announce_region()->set_await_restore(
-          view_.settings.await_restore && map.level() >= map_level_backups);
+          view_.settings.await_restore);
       if (region && !entry.of
           && region->settings.durable() != from_proto(said).durable())
         refused = settings_refusal(said, map);
@@ -109,24 +98,16 @@ void coordinator::request(boot_time now, command_origin from,
     } else if (what.map().has_raise_level()) {
       auto& raise = *entry.command.mutable_raise_level();
       refused = level_refusal(raise, map);
-      tell_cause(raise, cause, raise.level()); // who reads that reads it
+      tell_cause(raise, cause);
     } else if (what.map().has_configure_region()) {
       refused = region_refusal(what.map().configure_region(), map);
       if (!refused && what.asked_by() != by_keys)
         refused = weights_refusal(what.map().configure_region(), map);
-      tell_cause(*entry.command.mutable_configure_region(), cause, map.level());
+      tell_cause(*entry.command.mutable_configure_region(), cause);
     } else if (what.map().has_delete_region()) {
-      refused =
-          level_lacks(map, map_level_deletions, "no region can be deleted");
       entry.command.mutable_delete_region()->set_cause(cause);
-    } else if (what.map().split().step() == proto::Split::ABORT) {
-      refused = level_lacks(map, map_level_aborts, "no split can be aborted");
     } else if (is_containment(what.map())) {
-      refused = prepare_containment(entry.command, cause, map);
-    } else if (what.map().has_restore() || what.map().has_backup_taken()) {
-      refused = level_lacks(map, map_level_backups, "there are no backups");
-      if (map.level() < map_level_unhosted_backups)
-        clear_later_backup_fields(entry.command);
+      prepare_containment(entry.command, cause);
     }
     if (refused)
       commands_.answer(from, refused.code, refused.detail, refused.hint);
@@ -176,9 +157,8 @@ void coordinator::request(boot_time now, command_origin from,
   }
 }
 
-failure coordinator::prepare_containment(proto::MapCommand& command,
-                                         const std::string& cause,
-                                         const shard_map& map) const {
+void coordinator::prepare_containment(proto::MapCommand& command,
+                                      const std::string& cause) const {
   if (command.has_report_crash())
     command.mutable_report_crash()->set_suspend_after(
         view_.settings.quarantine_after);
@@ -186,7 +166,6 @@ failure coordinator::prepare_containment(proto::MapCommand& command,
     command.mutable_suspend()->set_cause(cause);
   else
     command.mutable_remove_node()->set_cause(cause);
-  return level_lacks(map, map_level_containment, "this is not possible");
 }
 
 // Partitions with lists of keys weigh what these do.
@@ -207,7 +186,7 @@ failure coordinator::weights_refusal(const proto::ConfigureRegion& what,
 // them.
 failure coordinator::start_refusal(const proto::CommandRequest& what,
                                    const shard_map& map) const {
-  if (std::max(1u, what.level()) < map.level())
+  if (what.level() < map.level())
     return {errc::conflict,
             "the cluster's map is at level " + std::to_string(map.level())
                 + ", which this node's release of troupe cannot read",
@@ -420,11 +399,6 @@ failure coordinator::accept_loss(boot_time now, proto::PartitionRow& row,
   auto source = view_.reports.source_of(key, *map.find(key), map, false);
   if (source && *source)
     return {};
-  if (map.level() < map_level_move_targets)
-    return {errc::conflict,
-            "the cluster's map is at level " + std::to_string(map.level())
-                + ", which does not support recovery from an older replica",
-            "forget the nodes that are gone, then: troupectl upgrade finish"};
   // A node searches for leftover replicas only after a fifth of `move_step`.
   bool is_new = now - view_.came_up < view_.settings.move_step / 3;
   if (!source || is_new || !view_.under_way.is_long_stranded(now, key)

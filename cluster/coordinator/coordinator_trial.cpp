@@ -24,16 +24,6 @@ void coordinator::add_rows(proto::CommandReply& to, const region_record& region,
     add(a.partition, {}, a.to);
 }
 
-failure coordinator::level_lacks(const shard_map& map, std::uint32_t level,
-                                 const std::string& what) {
-  if (map.level() >= level)
-    return {};
-  return {errc::conflict,
-          what + " while the cluster's map is at level "
-              + std::to_string(map.level()),
-          "finish the upgrade first: troupectl upgrade finish"};
-}
-
 // Raft takes no entry of more than 8 MiB, and the leader has things to add.
 failure coordinator::size_refusal(std::size_t bytes) {
   constexpr std::size_t bytes_max = 7'800'000;
@@ -49,20 +39,8 @@ failure coordinator::size_refusal(std::size_t bytes) {
 // What the map would not refuse, and could not carry out.
 failure coordinator::region_refusal(const proto::ConfigureRegion& what,
                                     const shard_map& map) const {
-  auto early = size_refusal(what.ByteSizeLong());
-  if (!early
-      && (what.has_roles() || what.has_keep_running() || what.has_overrun()))
-    early = level_lacks(map, 2,
-                        "roles, keep_running and overrun cannot be changed");
-  if (!early && (what.has_wants() || what.has_spill_ms()))
-    early = level_lacks(map, map_level_wishes,
-                        "placement constraints (wants) cannot be set");
-  if (!early && what.copies_min() > 0)
-    early = level_lacks(map, map_level_copies, "copies_min cannot be changed");
-  if (!early && what.has_grows_to())
-    early = level_lacks(map, map_level_entities, "grows_to cannot be changed");
-  if (early)
-    return early;
+  if (auto why = size_refusal(what.ByteSizeLong()))
+    return why;
   if (auto* region = map.region(what.region());
       region && region->settings.durable() && what.keep_running())
     return {errc::invalid_setting,

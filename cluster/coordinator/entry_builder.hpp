@@ -68,12 +68,11 @@ inline void set_row(proto::PartitionRow& row, partition_key key,
   row.set_node(node.value);
 }
 
-/// Who asked for it. Below its level the map must not hold that: releases that
-/// do not know it would end.
+/// Records who has asked for a command, if that is known.
 template <class Command>
-void tell_cause(Command& to, const std::string& cause, std::uint32_t level) {
+void tell_cause(Command& to, const std::string& cause) {
   to.clear_cause();
-  if (level >= map_level_causes && cause_of(cause) != cause_kind::requested)
+  if (cause_of(cause) != cause_kind::requested)
     to.set_cause(cause);
 }
 

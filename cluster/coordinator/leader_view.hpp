@@ -32,15 +32,9 @@ struct leader_view {
     return node && detector.suspected(id, now, node->lease + node->margin);
   }
 
-  /// Whether a move between the two may begin. Earlier releases cannot prove a
-  /// link.
+  /// Whether a move between the two may begin.
   bool has_link(boot_time now, node_id owner, node_id target) {
-    auto is_old = [&](node_id id) {
-      return reports.by_node().contains(id)
-             && reports.level_of(id) < map_level_link_checks;
-    };
-    return owner == target || is_old(owner) || is_old(target)
-           || links.is_proven(now, {owner, target});
+    return owner == target || links.is_proven(now, {owner, target});
   }
 
   bool is_settled(boot_time now) const {

@@ -189,8 +189,7 @@ membership_planner::begin_leaves(const entry_builder& b) const {
   });
   leave_round out;
   // No partition starts until a majority of the voters is back.
-  out.rests = 2 * serve <= std::ssize(b.members.voters)
-              && (b.map.rests() || b.map.level() < 2);
+  out.rests = 2 * serve <= std::ssize(b.members.voters) && b.map.rests();
   out.needed = needed_disks(b);
   auto is_done = [&](auto& node) {
     return leaves_.contains(node.id) && owns_nothing(b.map, node.id);
@@ -265,8 +264,7 @@ void membership_planner::add_stopped(entry_builder& b, node_id id) {
 void membership_planner::add_last_vote(entry_builder& b, node_id id) {
   if (!is_at_rest(b))
     return;
-  if (b.map.level() >= 2)
-    b.add().mutable_rest()->set_begins(true);
+  b.add().mutable_rest()->set_begins(true);
   add_stopped(b, id);
 }
 

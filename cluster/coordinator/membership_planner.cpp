@@ -178,13 +178,12 @@ void membership_planner::on_forget(command_origin from,
         from, errc::conflict,
         "'" + what.node() + "' is " + std::string{to_string(node->liveness)},
         "a running node cannot be forgotten: stop it first");
-  enqueue_forget(from, *node, cause, map);
+  enqueue_forget(from, *node, cause);
 }
 
 void membership_planner::enqueue_forget(command_origin from,
                                         const node_record& node,
-                                        const std::string& cause,
-                                        const shard_map& map) {
+                                        const std::string& cause) {
   forgotten_[node.id] = node.incarnation;
   auto name = [&](auto& cmd) {
     cmd.set_node(node.id.value);
@@ -200,7 +199,7 @@ void membership_planner::enqueue_forget(command_origin from,
   }
   queued_command one{from, {}};
   name(*one.command.mutable_node_left());
-  tell_cause(*one.command.mutable_node_left(), cause, map.level());
+  tell_cause(*one.command.mutable_node_left(), cause);
   commands_.waiting.push_back(std::move(one));
 }
 
@@ -209,7 +208,7 @@ void membership_planner::enqueue_forget(command_origin from,
 void membership_planner::forget_refused(node_id id, const shard_map& map) {
   if (auto* node = map.node(id);
       node && node->liveness == liveness::joining && node->since_us != 0)
-    enqueue_forget({}, *node, "refused", map);
+    enqueue_forget({}, *node, "refused");
 }
 
 void membership_planner::add_removals(entry_builder& b) {
@@ -217,7 +216,7 @@ void membership_planner::add_removals(entry_builder& b) {
     if (auto* node = b.map.node(id); node && node->decommissioned
                                      && !starting_nodes_.contains(id)
                                      && !b.map.has_last_copy(id))
-      enqueue_forget({}, *node, "removed", b.map);
+      enqueue_forget({}, *node, "removed");
 }
 
 void membership_planner::request_start(node_id node, queued_command command) {

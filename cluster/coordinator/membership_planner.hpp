@@ -69,7 +69,7 @@ private:
   struct leave_round;
 
   void enqueue_forget(command_origin from, const node_record&,
-                      const std::string& cause, const shard_map&);
+                      const std::string& cause);
   static void add_intent(entry_builder&, const node_record&, proto::Intent,
                          const char* cause);
   static void add_down(entry_builder&, const node_record&, const char* cause,

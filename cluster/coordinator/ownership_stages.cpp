@@ -172,10 +172,8 @@ void ownership_planner::add_facts(entry_builder& b) {
     auto& row = *confirmed.add_rows();
     set_row(row, key, a, a.target);
     // An in-sync replica needs no data from the owner. [INV-KEEP-11]
-    bool is_in_sync =
-        a.replicas && a.replicas->has(a.target)
-        && !view_.damaged.contains({key, a.target})
-        && view_.reports.level_of(a.target) >= map_level_move_targets;
+    bool is_in_sync = a.replicas && a.replicas->has(a.target)
+                      && !view_.damaged.contains({key, a.target});
     row.set_source(is_in_sync ? a.target.value : source.value);
     row.set_source_epoch(a.epoch.value);
   };

@@ -176,10 +176,8 @@ replica_candidates::best(partition_id p, node_id move_target,
   bool is_sound = of.sound == count && !of.is_blocked_by_full
                   && !replicas.learner
                   && (!move_target || replicas.has(move_target));
-  // An owner of a release before level 13 may drop the wrong replica.
   bool may_improve =
-      is_sound && count == replicas_wanted && runs && !move_target
-      && in_.view.reports.level_of(a.owner) >= map_level_unhosted;
+      is_sound && count == replicas_wanted && runs && !move_target;
   if (wanted == improvement::balance && !may_improve)
     return std::nullopt;
   if (is_sound && count == replicas_wanted

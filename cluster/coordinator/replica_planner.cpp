@@ -55,8 +55,7 @@ void replica_planner::note_dropped(boot_time now, const proto::Keep& proposed,
     };
     if (auto learner = a->replicas->learner; next.has(learner))
       targets_.learner_promoted(now, learner);
-    else if (learner != next.learner
-             && view_.reports.level_of(a->owner) >= map_level_move_targets)
+    else if (learner != next.learner)
       check(learner);
     if (next.nodes.size() < region_settings::copies)
       std::ranges::for_each(a->replicas->nodes, check);

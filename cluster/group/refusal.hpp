@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ostream>
 #include <string>
 #include <string_view>
 
@@ -60,6 +61,9 @@ struct refusal {
   std::string detail; // empty: `describe` says it all
 
   std::string text() const;
+  friend std::ostream& operator<<(std::ostream& to, const refusal& x) {
+    return to << x.text();
+  }
 };
 
 /// What the raft core's code means to a user of a group.

@@ -59,8 +59,7 @@ std::optional<hello> decode_hello(std::string_view bytes) {
   proto::LinkHello in;
   auto rest = without_sum(piece_type::hello, bytes);
   if (!rest || !in.ParseFromArray(rest->data(), static_cast<int>(rest->size()))
-      || (in.protocol_max() >= protocol_of_sums
-          && rest->size() == bytes.size()))
+      || (in.protocol_max() >= protocol_oldest && rest->size() == bytes.size()))
     return std::nullopt;
   hello x;
   x.protocol = {in.protocol_min(), in.protocol_max()};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/hex_text.hpp>
 
 namespace troupe::link {
 
@@ -34,11 +35,11 @@ std::uint32_t choose_protocol(protocol_range a, protocol_range b) {
 std::optional<refusal> check_hello(const hello& x, const identity& self,
                                    protocol_range ours) {
   if (choose_protocol(x.protocol, ours) < std::max(x.protocol.min, ours.min))
-    return refusal{refusal_code::protocol,
-                   name_of(x.from) + " speaks link protocol "
-                       + text_of(x.protocol) + ", " + name_of(self) + " speaks "
-                       + text_of(ours)
-                       + "; upgrade the older of the two first"};
+    return refusal{
+        refusal_code::protocol,
+        name_of(x.from) + " speaks link protocol " + text_of(x.protocol) + ", "
+            + name_of(self) + " speaks " + text_of(ours)
+            + "; stop all nodes, then start them with the newer release"};
   if (x.from.cluster != self.cluster)
     return refusal{refusal_code::cluster,
                    name_of(x.from) + " belongs to cluster "

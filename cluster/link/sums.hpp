@@ -18,7 +18,7 @@
 ///     u32 length | u32 ~length | u64 XXH3 of the pieces
 ///
 /// What is said before the two ends know each other is a protobuf message. Its
-/// sum is a first field, which earlier releases skip.
+/// sum is its first field.
 namespace troupe::link {
 
 inline constexpr std::size_t block_bytes_max = piece_bytes_max;

@@ -2,17 +2,6 @@
 
 namespace troupe::link {
 
-std::string to_hex(const bytes16& x) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string result;
-  result.reserve(2 * x.size());
-  for (auto byte : x) {
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
-  }
-  return result;
-}
-
 std::string outgoing_frame::bytes() const {
   std::string out;
   out.reserve(size);

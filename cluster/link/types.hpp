@@ -17,9 +17,6 @@ namespace troupe::link {
 /// A cluster's id or a node's uuid: random bytes, all zero is "none".
 using bytes16 = std::array<std::uint8_t, 16>;
 
-/// 32 lower case hexadecimal digits.
-std::string to_hex(const bytes16& x);
-
 /// The two ways through a link. `control` is not numbered, goes first and is
 /// lost with its connection; `data` arrives exactly once.
 enum class lane : std::uint8_t { control, data };
@@ -96,18 +93,14 @@ struct identity {
   friend bool operator==(const identity&, const identity&) = default;
 };
 
-/// From this one on hellos have checksums, and so has all that follows them
-/// without TLS.
-inline constexpr std::uint32_t protocol_of_sums = 4;
-/// From this one on a node says what is wrong with it when another one asks.
-inline constexpr std::uint32_t protocol_of_inquiries = 5;
-/// From this one on a node relays, and accepts detours.
-inline constexpr std::uint32_t protocol_of_detours = 6;
+/// The protocol of release 0.3. The next one differs only in its number, by
+/// which a node knows that its peer reads the newest map level.
+inline constexpr std::uint32_t protocol_oldest = 6;
 
 /// The wire protocols that a node speaks, both ends included.
 struct protocol_range {
-  std::uint32_t min = 2;
-  std::uint32_t max = protocol_of_detours;
+  std::uint32_t min = protocol_oldest;
+  std::uint32_t max = 7;
 
   friend bool operator==(protocol_range, protocol_range) = default;
 };

@@ -1,23 +1,17 @@
 #include <troupe/cluster/load/activity_history.hpp>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace troupe {
 
-// Earlier releases send no sums.
 static latency_buckets read_buckets(const auto& counts, const auto& seconds) {
   latency_buckets out;
-  auto& bounds = latency_bucket_bounds;
-  for (int i = 0; i < std::min<int>(counts.size(), out.counts.size()); ++i) {
-    auto middle = ((i > 0 ? bounds[i - 1] : 0)
-                   + bounds[std::min<std::size_t>(i, bounds.size() - 1)])
-                  / 2;
-    out.counts[i] = counts[i];
-    out.seconds[i] = i < seconds.size()
-                         ? seconds[i]
-                         : middle * static_cast<double>(counts[i]);
-  }
+  std::ranges::copy(counts | std::views::take(out.counts.size()),
+                    out.counts.begin());
+  std::ranges::copy(seconds | std::views::take(out.seconds.size()),
+                    out.seconds.begin());
   return out;
 }
 

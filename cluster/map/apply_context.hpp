@@ -3,6 +3,7 @@
 #include <vector>
 
 #include <troupe/cluster/map/shard_map.hpp>
+#include <troupe/cluster/upgrade/old_commands.hpp>
 
 namespace troupe {
 
@@ -11,6 +12,7 @@ struct shard_map::apply_context {
   log_index at;
   std::uint64_t time_us = 0;
   applied out;
+  upgrade::old_rules old{};
 };
 
 inline command_result refuse(errc code, std::string detail, std::string hint) {

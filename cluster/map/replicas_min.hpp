@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <map>
 
 #include <troupe/cluster/map/types.hpp>
@@ -10,23 +9,21 @@
 namespace troupe {
 
 /// The size below which a partition's set of in-sync replicas never shrinks,
-/// given the number of members that host its region and the feature version.
-constexpr std::size_t replicas_min(std::size_t copies_min, std::size_t hosts,
-                                   std::uint32_t level) {
-  if (hosts == 1 && level >= map_level_last_copies)
+/// given the number of members that host its region.
+constexpr std::size_t replicas_min(std::size_t copies_min, std::size_t hosts) {
+  if (hosts == 1)
     return 1;
   return hosts > 2 ? copies_min : std::max<std::size_t>(1, copies_min - 1);
 }
 
 inline std::size_t replicas_min(const region_record& region,
-                                const std::map<node_id, node_record>& nodes,
-                                std::uint32_t level) {
+                                const std::map<node_id, node_record>& nodes) {
   auto members = std::ranges::count_if(region.hosts, [&](node_id id) {
     auto node = nodes.find(id);
     return node != nodes.end() && node->second.is_member();
   });
   return replicas_min(region.settings.copies_min,
-                      static_cast<std::size_t>(members), level);
+                      static_cast<std::size_t>(members));
 }
 
 template <class Replicas, class IsFull>

@@ -31,94 +31,85 @@ applied shard_map::apply(log_index at, const proto::MapEntry& entry) {
   TROUPE_ASSERT(at > version_, "entry {} applied to version {}", at, version_);
   version_ = at;
   apply_context ctx{at, entry.time_us(), {}};
-  for (auto& command : entry.commands()) {
-    using one = proto::MapCommand;
-    command_result result;
-    switch (command.command_case()) {
-    case one::kAdmitNode:
-      result = on(ctx, command.admit_node());
-      break;
-    case one::kNodeUp:
-      result = on(ctx, command.node_up());
-      break;
-    case one::kNodeDown:
-      result = on(ctx, command.node_down());
-      break;
-    case one::kNodeLeft:
-      result = on(ctx, command.node_left());
-      break;
-    case one::kSetIntent:
-      result = on(ctx, command.set_intent());
-      break;
-    case one::kAnnounceRegion:
-      result = on(ctx, command.announce_region());
-      break;
-    case one::kConfigureRegion:
-      result = on(ctx, command.configure_region());
-      break;
-    case one::kDeleteRegion:
-      result = on(ctx, command.delete_region());
-      break;
-    case one::kPause:
-      result = on(ctx, command.pause());
-      break;
-    case one::kEndServing:
-      result = on(ctx, command.end_serving());
-      break;
-    case one::kAssign:
-      result = on(ctx, command.assign());
-      break;
-    case one::kStarted:
-      result = on(ctx, command.started());
-      break;
-    case one::kFailed:
-      result = on(ctx, command.failed());
-      break;
-    case one::kPlanMade:
-      result = on(ctx, command.plan_made());
-      break;
-    case one::kRaiseLevel:
-      result = on(ctx, command.raise_level());
-      break;
-    case one::kRest:
-      result = on(ctx, command.rest());
-      break;
-    case one::kKeep:
-      result = on(ctx, command.keep());
-      break;
-    case one::kPark:
-      result = on(ctx, command.park());
-      break;
-    case one::kReportCrash:
-      result = on(ctx, command.report_crash());
-      break;
-    case one::kSuspend:
-      result = on(ctx, command.suspend());
-      break;
-    case one::kSuspended:
-      result = on(ctx, command.suspended());
-      break;
-    case one::kRemoveNode:
-      result = on(ctx, command.remove_node());
-      break;
-    case one::kBackupTaken:
-      backup_time_ms_ = command.backup_taken().time_ms();
-      if (level_ >= map_level_backup_intervals)
-        backup_interval_ms_ = command.backup_taken().interval_ms();
-      break;
-    case one::kRestore:
-      result = on(ctx, command.restore());
-      break;
-    case one::kSplit:
-      result = on(ctx, command.split());
-      break;
-    case one::COMMAND_NOT_SET:
-      TROUPE_ASSERT(false, "entry {} has an unknown command", at);
-    }
-    ctx.out.results.push_back(std::move(result));
-  }
+  for (auto& command : entry.commands())
+    ctx.out.results.push_back(level_ < map_level_oldest
+                                  ? apply_old_command(ctx, command)
+                                  : apply_command(ctx, command));
   publish(ctx);
   return std::move(ctx.out);
+}
+
+command_result shard_map::apply_old_command(apply_context& ctx,
+                                            const proto::MapCommand& command) {
+  auto old = upgrade::read_old_command(level_, command);
+  ctx.old = old.rules;
+  auto result =
+      old.command ? apply_command(ctx, *old.command) : command_result{};
+  ctx.old = {};
+  deleted_names_.clear(); // those levels kept none
+  return result;
+}
+
+command_result shard_map::apply_command(apply_context& ctx,
+                                        const proto::MapCommand& command) {
+  using one = proto::MapCommand;
+  switch (command.command_case()) {
+  case one::kAdmitNode:
+    return on(ctx, command.admit_node());
+  case one::kNodeUp:
+    return on(ctx, command.node_up());
+  case one::kNodeDown:
+    return on(ctx, command.node_down());
+  case one::kNodeLeft:
+    return on(ctx, command.node_left());
+  case one::kSetIntent:
+    return on(ctx, command.set_intent());
+  case one::kAnnounceRegion:
+    return on(ctx, command.announce_region());
+  case one::kConfigureRegion:
+    return on(ctx, command.configure_region());
+  case one::kDeleteRegion:
+    return on(ctx, command.delete_region());
+  case one::kPause:
+    return on(ctx, command.pause());
+  case one::kEndServing:
+    return on(ctx, command.end_serving());
+  case one::kAssign:
+    return on(ctx, command.assign());
+  case one::kStarted:
+    return on(ctx, command.started());
+  case one::kFailed:
+    return on(ctx, command.failed());
+  case one::kPlanMade:
+    return on(ctx, command.plan_made());
+  case one::kRaiseLevel:
+    return on(ctx, command.raise_level());
+  case one::kRest:
+    return on(ctx, command.rest());
+  case one::kKeep:
+    return on(ctx, command.keep());
+  case one::kPark:
+    return on(ctx, command.park());
+  case one::kReportCrash:
+    return on(ctx, command.report_crash());
+  case one::kSuspend:
+    return on(ctx, command.suspend());
+  case one::kSuspended:
+    return on(ctx, command.suspended());
+  case one::kRemoveNode:
+    return on(ctx, command.remove_node());
+  case one::kRestore:
+    return on(ctx, command.restore());
+  case one::kSplit:
+    return on(ctx, command.split());
+  case one::kBackupTaken:
+    backup_time_ms_ = command.backup_taken().time_ms();
+    backup_interval_ms_ = command.backup_taken().interval_ms();
+    break;
+  case one::COMMAND_NOT_SET:
+    TROUPE_ASSERT(false, "entry {} has an unknown command", ctx.at);
+  }
+  return {};
 }
 
 applied shard_map::apply_members(log_index at,
@@ -147,7 +138,7 @@ command_result shard_map::on(apply_context& ctx, const proto::RaiseLevel& cmd) {
   level_ = cmd.level();
   auto& event = emit(ctx, proto::EVENT_KIND_LEVEL_RAISED);
   event.set_text(std::to_string(level_));
-  if (level_ >= map_level_causes && !cmd.cause().empty())
+  if (!cmd.cause().empty())
     event.set_cause(cmd.cause());
   ctx.out.nodes = true;
   return {};
@@ -217,7 +208,7 @@ void shard_map::count_partitions() {
 }
 
 std::size_t shard_map::replicas_min(const region_record& region) const {
-  return troupe::replicas_min(region, nodes_, level_);
+  return troupe::replicas_min(region, nodes_);
 }
 
 bool shard_map::has_host_beside(node_id node,

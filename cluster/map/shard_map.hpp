@@ -148,6 +148,8 @@ public:
 private:
   struct apply_context;
 
+  command_result apply_command(apply_context&, const proto::MapCommand&);
+  command_result apply_old_command(apply_context&, const proto::MapCommand&);
   command_result on(apply_context&, const proto::AdmitNode&);
   command_result on(apply_context&, const proto::NodeUp&);
   command_result on(apply_context&, const proto::NodeDown&);

@@ -44,8 +44,6 @@ failure shard_map::in_use(const region_record& region, bool force) const {
 
 void shard_map::note_deleted(const std::string& name) {
   constexpr std::size_t names_max = 256;
-  if (level_ < map_level_deleted_names)
-    return;
   std::erase(deleted_names_, name);
   if (deleted_names_.size() == names_max)
     deleted_names_.erase(deleted_names_.begin());

@@ -60,8 +60,7 @@ void shard_map::forget_left(apply_context& ctx) {
   auto left = [](auto& kv) { return kv.second.liveness == liveness::left; };
   if (std::count_if(nodes_.begin(), nodes_.end(), left) <= left_nodes_max)
     return;
-  auto needed = level_ >= map_level_last_copies ? last_replicas(*this)
-                                                : std::set<node_id>{};
+  auto needed = last_replicas(*this);
   auto oldest = nodes_.end();
   for (auto i = nodes_.begin(); i != nodes_.end(); ++i)
     if (left(*i) && !needed.contains(i->first)
@@ -158,13 +157,10 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeUp& cmd) {
   node.http_address = cmd.http_address();
   node.version = cmd.version();
   describe(cmd, node);
-  if (level_ >= 2) {
-    node.lease = time_of(cmd.lease_ms());
-    node.margin = time_of(cmd.margin_ms());
-    node.keeps_disk = cmd.keeps_disk();
-  }
-  if (level_ >= map_level_wishes)
-    node.reserved = cmd.reserved();
+  node.lease = time_of(cmd.lease_ms());
+  node.margin = time_of(cmd.margin_ms());
+  node.keeps_disk = cmd.keeps_disk();
+  node.reserved = cmd.reserved();
   if (level_ >= map_level_releases)
     node.release = cmd.release();
   auto gap = was_up ? 0 : since(ctx, node.since_us);
@@ -233,7 +229,7 @@ command_result shard_map::on(apply_context& ctx, const proto::NodeLeft& cmd) {
     return {};
   bool restarts = node.intent == intent::restart;
   auto& event = emit(ctx, proto::EVENT_KIND_NODE_LEFT, node);
-  bool known = level_ >= map_level_causes && !cmd.cause().empty();
+  bool known = !cmd.cause().empty();
   event.set_cause(known ? cmd.cause() : restarts ? "restart" : "leave");
   event.set_duration_us(since(ctx, node.since_us));
   set_liveness(ctx, node, liveness::left);
@@ -271,8 +267,7 @@ command_result shard_map::on(apply_context& ctx, const proto::SetIntent& cmd) {
     return refuse(errc::unknown_node, "no node " + std::to_string(cmd.node()),
                   "list the nodes with 'troupectl nodes'");
   auto& node = i->second;
-  if (level_ >= 2 && cmd.incarnation() != 0
-      && cmd.incarnation() != node.incarnation.value)
+  if (cmd.incarnation() != 0 && cmd.incarnation() != node.incarnation.value)
     return refuse(errc::conflict,
                   in_quotes(node.name) + " has restarted in the meantime",
                   "check the node, then try again if necessary");

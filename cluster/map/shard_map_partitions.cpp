@@ -16,7 +16,7 @@ void shard_map::drop_replica(apply_context& ctx, assignment& a,
     return;
   auto& all = a.replicas->nodes;
   auto others = std::count_if(all.begin(), all.end(), [&](node_id id) {
-    return id != replica && (level_ < 4 || is_up(id));
+    return id != replica && is_up(id);
   });
   if (static_cast<std::size_t>(others) >= replicas_min(region)) {
     std::erase(all, replica);
@@ -45,8 +45,6 @@ void shard_map::unassign(assignment& a, const region_record& region) {
 
 // What it kept is gone for good, and its id may be another node's one day.
 void shard_map::forget_copies(apply_context& ctx, node_id gone) {
-  if (level_ < 4)
-    return;
   for (auto& [id, region] : regions_)
     for (partition_id p = 0; p < region.partitions.size(); ++p) {
       auto& now = region.partitions[p].replicas;
@@ -72,9 +70,6 @@ void shard_map::unassign_all(apply_context& ctx, node_id owner,
           || (keep_restarting && now.awaits_restart() && !now.serves))
         continue;
       auto& a = region.partitions.change(p);
-      // The others may be dead too, and it the first to be back.
-      if (level_ < map_level_returns)
-        drop_replica(ctx, a, region, owner);
       unassign(a, region);
       a.version = ctx.at;
       a.stage_time_us = ctx.time_us;
@@ -127,20 +122,6 @@ command_result shard_map::on(apply_context& ctx,
     return refuse(errc::conflict, "the node has restarted in the meantime",
                   "nothing to do");
   auto settings = from_proto(cmd.settings());
-  auto too_early = [&](const char* lacks) {
-    return refuse(errc::conflict,
-                  "the cluster's map is at level " + std::to_string(level_)
-                      + lacks,
-                  "upgrade all nodes, then: troupectl upgrade finish");
-  };
-  if (settings.durable() && level_ < map_level_durable)
-    return too_early(", which has no durable regions");
-  if (settings.has_wishes() && level_ < map_level_wishes)
-    return too_early(", which has no placement constraints (wants)");
-  if (settings.entities && level_ < map_level_entities)
-    return too_early(", which has no entities");
-  if (settings.level() > level_)
-    return too_early(", which has no copies_min");
   bool is_new = !this->region(settings.name);
   auto& region = add_region(ctx, settings);
   if (is_new) {
@@ -153,8 +134,11 @@ command_result shard_map::on(apply_context& ctx,
     if (cmd.await_restore() && settings.durable() && !restored_)
       suspend_for_restore(ctx, region);
   }
-  if (!region.options_agree(settings, level_)
-      || (cmd.hosts() && settings.entities != region.settings.entities))
+  bool agrees =
+      ctx.old.compares_all_options
+          ? settings == region.settings || settings == region.announced
+          : region.options_agree(settings);
+  if (!agrees || (cmd.hosts() && settings.entities != region.settings.entities))
     return {other_settings(settings, region.settings), {}, {}};
   auto& hosts = region.hosts;
   auto at = std::lower_bound(hosts.begin(), hosts.end(), node->id);
@@ -246,7 +230,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
     event.set_to_name(owner->name);
     if (row.state_lost()) {
       auto& lost = emit(ctx, proto::EVENT_KIND_STATE_LOST, row, *a);
-      if (level_ >= map_level_containment && a->stage == stage::unassigned
+      if (!ctx.old.omits_unsaved_cause && a->stage == stage::unassigned
           && !was_saved)
         lost.set_cause("not saved");
       a->replicas.reset(); // nothing of before is waited for
@@ -254,14 +238,13 @@ command_result shard_map::on(apply_context& ctx, const proto::Assign& cmd) {
           level_ >= map_level_releases && of.settings.entities
           && of.settings.durable())
         of.rewound_at = ctx.at;
-      if (node_id has{row.source()}; has && level_ >= map_level_move_targets) {
+      if (node_id has{row.source()}) {
         lost.set_text("it goes on from the older copy on " + name_of(has));
         a->replicas = replica_set{{has}, {}, ctx.at};
       }
     }
     // The start would wait for those that are away.
-    if (a->replicas && a->stage == stage::unassigned
-        && level_ >= map_level_returns)
+    if (a->replicas && a->stage == stage::unassigned)
       for (auto id : std::vector{a->replicas->nodes})
         if (!is_up(id))
           drop_replica(ctx, *a, *region(region_id{row.region()}), id);
@@ -291,7 +274,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Started& cmd) {
       a->replicas = replica_set{{a->owner},
                                 {},
                                 ctx.at,
-                                level_ >= map_level_aborts && !a->source
+                                !ctx.old.lacks_aborts && !a->source
                                     && replicas_min(in) > 1};
     a->source = {};
     a->source_epoch = {};
@@ -313,7 +296,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Failed& cmd) {
         .set_cause(row.text());
     auto failed_at = a->owner;
     auto& region = *this->region(region_id{row.region()});
-    if (!row.unhosted() || level_ < map_level_unhosted)
+    if (!row.unhosted())
       drop_replica(ctx, *a, region, failed_at); // its copy may be the cause
     unassign(*a, region);
     a->target = failed_at;

@@ -205,15 +205,13 @@ failure other_settings(const region_settings& mine,
                      : "change those first: " + command_for(mine, theirs))};
 }
 
-bool region_record::agrees(const region_settings& mine,
-                           std::uint32_t level) const {
-  return mine.durable() == settings.durable() && options_agree(mine, level);
+bool region_record::agrees(const region_settings& mine) const {
+  return mine.durable() == settings.durable() && options_agree(mine);
 }
 
 // A program names only the initial count of a region of entities, and one that
 // only sends to it need not know that it has entities.
-bool region_record::options_agree(const region_settings& declared,
-                                  std::uint32_t level) const {
+bool region_record::options_agree(const region_settings& declared) const {
   auto mine = declared;
   if (settings.entities) {
     if (mine.partitions > growth.target)
@@ -226,7 +224,7 @@ bool region_record::options_agree(const region_settings& declared,
     return false;
   if (mine == settings || (announced && mine == *announced))
     return true;
-  if (level < 2 || !announced)
+  if (!announced)
     return false;
   bool all = true;
   each_option(
@@ -258,25 +256,21 @@ command_result shard_map::on(apply_context& ctx,
     next.strategy = cmd.strategy();
     next.strategy_options = from_proto(cmd.strategy_options());
   }
-  if (level_ >= 2) {
-    if (cmd.has_roles()) {
-      next.roles.assign(cmd.roles().roles().begin(), cmd.roles().roles().end());
-      std::sort(next.roles.begin(), next.roles.end());
-    }
-    if (cmd.has_keep_running())
-      next.keep_running = cmd.keep_running();
-    if (cmd.has_overrun() && cmd.overrun() <= 2)
-      next.overrun = static_cast<overrun_policy>(cmd.overrun());
+  if (cmd.has_roles()) {
+    next.roles.assign(cmd.roles().roles().begin(), cmd.roles().roles().end());
+    std::sort(next.roles.begin(), next.roles.end());
   }
-  if (level_ >= map_level_wishes) {
-    if (cmd.has_wants())
-      next.wants = from_proto(cmd.wants().wants());
-    if (cmd.has_spill_ms())
-      next.spill = spill_of(cmd.spill_ms());
-    if (auto why = wishes_beyond(next.wants, next.partitions))
-      return {why, {}, {}};
-  }
-  if (level_ >= map_level_copies && cmd.copies_min() > 0)
+  if (cmd.has_keep_running())
+    next.keep_running = cmd.keep_running();
+  if (cmd.has_overrun() && cmd.overrun() <= 2)
+    next.overrun = static_cast<overrun_policy>(cmd.overrun());
+  if (cmd.has_wants())
+    next.wants = from_proto(cmd.wants().wants());
+  if (cmd.has_spill_ms())
+    next.spill = spill_of(cmd.spill_ms());
+  if (auto why = wishes_beyond(next.wants, next.partitions))
+    return {why, {}, {}};
+  if (cmd.copies_min() > 0)
     next.copies_min = std::min(cmd.copies_min(), region_settings::copies);
   for (auto& [partition, weight] : cmd.weights())
     if (partition >= next.partitions)
@@ -316,7 +310,7 @@ command_result shard_map::on(apply_context& ctx,
                   "memory is lost; or create a region with another name");
   if (next != region.settings) {
     auto before = region.announced.value_or(region.settings);
-    if (level_ >= 2)
+    if (!ctx.old.compares_all_options)
       each_option(
           [](auto&& other, auto&& now, auto&& wanted) {
             if (other == wanted)
@@ -339,7 +333,7 @@ command_result shard_map::on(apply_context& ctx,
   ctx.out.regions.push_back(region.id);
   auto& event = emit(ctx, proto::EVENT_KIND_REGION_CONFIGURED);
   event.set_region(cmd.region());
-  bool known = level_ >= map_level_causes && !cmd.cause().empty();
+  bool known = !cmd.cause().empty();
   event.set_cause(known ? cmd.cause() : stored_text(cause_kind::requested));
   event.set_text(change);
   return {};

@@ -21,9 +21,8 @@ failure shard_map::check_restore(const proto::Restore& cmd) const {
     return {errc::conflict, "another restore has begun", {}};
   for (auto& one : cmd.absent())
     if (auto settings = from_proto(one);
-        level_ >= map_level_unhosted_backups
-        && (!settings.durable() || settings.partitions == 0
-            || settings.partitions > partitions_max))
+        !settings.durable() || settings.partitions == 0
+        || settings.partitions > partitions_max)
       return {errc::conflict, "a region of the backup has invalid options", {}};
   for (auto& target : cmd.targets()) {
     auto* found = region(region_id{target.region()});
@@ -79,7 +78,7 @@ void shard_map::start_restored(apply_context& ctx, const proto::Restore& cmd) {
       auto& a = *find_row(row);
       a.containment.reset();
       a.replicas = replica_set{{node_id{node}}, {}, ctx.at};
-      if (level_ >= map_level_unhosted_backups
+      if (!ctx.old.starts_unhosted
           && region(region_id{target.region()})->hosts.empty()) {
         // As if its owner had stopped. A later host starts from this replica.
         a.quarantined = false;
@@ -103,7 +102,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Restore& cmd) {
     for (auto& target : cmd.targets())
       suspend_for_restore(ctx, *region(region_id{target.region()}));
     for (auto& one : cmd.absent())
-      if (level_ >= map_level_unhosted_backups && !region(one.name())) {
+      if (!region(one.name())) {
         auto& added = add_region(ctx, from_proto(one));
         ctx.out.regions.push_back(added.id);
         suspend_for_restore(ctx, added);

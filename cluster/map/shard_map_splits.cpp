@@ -57,7 +57,7 @@ void shard_map::restart_copy(apply_context& ctx, region_record& region,
   auto next = region.growth;
   ++next.attempt;
   set_growth(ctx, region, next);
-  if (level_ < map_level_aborts || next.phase != split_phase::copying)
+  if (ctx.old.lacks_aborts || next.phase != split_phase::copying)
     return;
   auto& event =
       emit(ctx, proto::EVENT_KIND_SPLIT_ABORTED, row_for(region, next.parent()),
@@ -84,7 +84,7 @@ void shard_map::start_again(apply_context& ctx, region_record& region,
 void shard_map::start_again_if_lost(apply_context& ctx, region_record& region,
                                     partition_id p) {
   auto& a = region.partitions[p];
-  if (a.stage != stage::unassigned || level_ < map_level_aborts || !a.replicas
+  if (a.stage != stage::unassigned || ctx.old.lacks_aborts || !a.replicas
       || a.is_suspended())
     return;
   bool is_child =
@@ -154,7 +154,7 @@ command_result shard_map::on(apply_context& ctx, const proto::Split& cmd) {
       || cmd.epoch() != parent.epoch.value || parent.stage != stage::running
       || next.child() >= next.target)
     return {}; // the command is late
-  if (next.phase == split_phase::copying && level_ >= map_level_aborts
+  if (next.phase == split_phase::copying && !ctx.old.lacks_aborts
       && !is_child_ready(region))
     return {}; // the parent asks again
   auto row = row_for(region, next.parent());

@@ -22,53 +22,13 @@ namespace troupe {
 /// Most partitions that a region may have.
 inline constexpr std::uint32_t partitions_max = 1u << 20;
 
-/// What entries and snapshots of the map may hold. A release reads all levels
-/// up to its newest, and writes the one that the map is at, so that nodes of
-/// two releases have the same map while one replaces the other.
-///
-/// 1: the beginning. 2: a node's lease, margin and kind of disk; commands that
-/// name a start of a node; all options of a region can be changed. 3: durable
-/// regions. 4: their lost owners stay keepers unless others are up, and nodes
-/// that never return do not. 5: who asked for a change of a region, for a node
-/// to be forgotten, and for a level. 6: what partitions want, and nodes that
-/// are reserved for it. 7: the fewest disks of a durable region. 8: nothing new
-/// in the map, but all nodes know messages of streams that name the one before.
-/// 9: a durable partition may go on from an older copy; a keeper that it moves
-/// to starts from its own log. 10: its lost owner is a keeper until it has
-/// another. 11: a node that has left with last copies is remembered; one host
-/// waits for no second disk. 12: a region can be deleted. 13: a keeper whose
-/// program lacks the region stays one. 14: crash reports, suspended partitions,
-/// the removal of nodes, feed commands, backups, and regions of entities.
-/// 15: the pending work of entities is paged, and can be paused.
-/// 16: jobs have journals; the names of deleted regions are kept.
-/// 17: keys take turns, and a pausing partition serves while handlers wait.
+/// The level says what the map's entries and snapshots may hold. Nodes write
+/// what the map's level allows, so two releases have the same map while one
+/// replaces the other.
 inline constexpr std::uint32_t map_level_newest = 17;
-inline constexpr std::uint32_t map_level_durable = 3;
-inline constexpr std::uint32_t map_level_causes = 5;
-inline constexpr std::uint32_t map_level_wishes = 6;
-inline constexpr std::uint32_t map_level_copies = 7;
-inline constexpr std::uint32_t map_level_followers = 8;
-inline constexpr std::uint32_t map_level_move_targets = 9;
-inline constexpr std::uint32_t map_level_returns = 10;
-inline constexpr std::uint32_t map_level_last_copies = 11;
-inline constexpr std::uint32_t map_level_deletions = 12;
-inline constexpr std::uint32_t map_level_unhosted = 13;
-inline constexpr std::uint32_t map_level_containment = 14;
-/// Backups, restores and compactions.
-inline constexpr std::uint32_t map_level_backups = 14;
-inline constexpr std::uint32_t map_level_entities = 14;
-inline constexpr std::uint32_t map_level_queues = 15;
-/// Snapshots of unknown size, and backup chains.
-inline constexpr std::uint32_t map_level_streams = 15;
-/// Provisional replica sets, and splits that can be aborted.
-inline constexpr std::uint32_t map_level_aborts = 15;
-/// Releases that read this level pass on a `LinkCheck`, whatever the map's
-/// level.
-inline constexpr std::uint32_t map_level_link_checks = 15;
-inline constexpr std::uint32_t map_level_deleted_names = 16;
-inline constexpr std::uint32_t map_level_undo = 16;
-inline constexpr std::uint32_t map_level_impatient_batches = 16;
-inline constexpr std::uint32_t map_level_stale_mirrors = 16;
+/// No node serves at a lower level. See cluster/upgrade/README.md.
+inline constexpr std::uint32_t map_level_oldest = 16;
+/// Keys take turns, and a pausing partition serves while handlers wait.
 inline constexpr std::uint32_t map_level_turns = 17;
 /// Readings of clocks, and deadlines in the batches of entities.
 inline constexpr std::uint32_t map_level_deadlines = 17;
@@ -78,12 +38,6 @@ inline constexpr std::uint32_t map_level_defaults = 17;
 inline constexpr std::uint32_t map_level_registrations = 17;
 /// Nodes have release numbers, and regions remember losses of data.
 inline constexpr std::uint32_t map_level_releases = 17;
-/// Subscriptions, actor handles in messages, and monitors of actors' exits.
-inline constexpr std::uint32_t map_level_topics = 16;
-/// A restore keeps the regions that no node hosts.
-inline constexpr std::uint32_t map_level_unhosted_backups = 16;
-/// The map records how often a backup's follower reports.
-inline constexpr std::uint32_t map_level_backup_intervals = 16;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 
@@ -121,7 +75,7 @@ struct node_record {
   std::uint64_t intent_time_us = 0;
   std::uint64_t since_us = 0; // wall clock at the last change of liveness
   std::string version;
-  // What the node says since level 2; a lease of zero: it has not said it yet.
+  // The node states these when it comes up. Until then its lease is zero.
   std::chrono::milliseconds lease{0};
   std::chrono::milliseconds margin{0};
   bool keeps_disk = false;     // its data directory outlives the process
@@ -174,15 +128,6 @@ struct region_settings {
   static constexpr std::chrono::milliseconds spill_default{60'000};
 
   bool durable() const { return durability != troupe::durability::none; }
-  bool has_wishes() const { return !wants.empty() || spill != spill_default; }
-  /// Of the map, to hold these settings.
-  std::uint32_t level() const {
-    return entities                           ? map_level_entities
-           : copies_min != copies_min_default ? map_level_copies
-           : has_wishes()                     ? map_level_wishes
-           : durable()                        ? map_level_durable
-                                              : 1;
-  }
   /// Disks that have what a durable partition acknowledged, where there are so
   /// many hosts.
   static constexpr std::uint32_t copies = 3;
@@ -206,8 +151,7 @@ struct region_record {
   region_id id;
   region_settings settings;
   /// Set once a command has changed the region: of each option that one has
-  /// changed, another value that it had; of the others the present one. Below
-  /// level 2: what the programs say.
+  /// changed, another value that it had; of the others the present one.
   std::optional<region_settings> announced;
   std::vector<node_id> hosts; // sorted
   partition_table partitions;
@@ -225,13 +169,13 @@ struct region_record {
   bool has_host(node_id node) const {
     return std::ranges::binary_search(hosts, node);
   }
-  /// Whether a node that says these settings may know the region, in a map of
-  /// this level. An option that a command has changed is not the programs' to
-  /// say any more: while one release of them replaces another, they differ.
-  bool agrees(const region_settings& mine, std::uint32_t level) const;
-  /// The same without durability, once a command has changed an option. So all
-  /// releases apply an entry; the leader looks at the rest before.
-  bool options_agree(const region_settings& mine, std::uint32_t level) const;
+  /// Whether a node that states these settings may know the region. Options
+  /// that a command has changed do not count, because the programs' values
+  /// differ while one release replaces another.
+  bool agrees(const region_settings& mine) const;
+  /// The same, but it ignores durability once a command has changed an option.
+  /// Entries are applied by this rule, and the leader checks the rest before.
+  bool options_agree(const region_settings& mine) const;
 };
 
 } // namespace troupe

@@ -111,21 +111,15 @@ void announcer::announce_all(boot_time now) {
     return knock(); // it was forgotten, and is there after all
   if (left)
     return; // let go: what is left to do is to stop
-  // The map was raised to a level that has them since this node came.
-  bool unsaid =
-      node_.joined()
-      && ((node_.map.level() >= 2 && self->lease != node_.settings().lease)
-          || (node_.map.level() >= map_level_wishes
-              && self->reserved != node_.config.reserved)
-          || (node_.map.level() >= map_level_releases
-              && self->release != node_.config.release));
+  // The map may have been raised to that level since this node came up.
+  bool unsaid = node_.joined() && node_.map.level() >= map_level_releases
+                && self->release != node_.config.release;
   if (!node_.joined() || unsaid
       || self->http_address != node_.config.http_address
       || self->address != node_.config.address)
     commands_.announce(now, node_up());
   if (node_.joined()) {
     heard_of_.clear();
-    auto needs = node_.config.reserved ? map_level_wishes : 1;
     for (auto& [name, one] : announced_) {
       auto* region = node_.map.region(name);
       bool hosts = region && region->has_host(node_.self());
@@ -133,13 +127,10 @@ void announcer::announce_all(boot_time now) {
         continue;
       if (one.takes_any_durability())
         one.settings.durability = region->settings.durability;
-      bool same = region && region->agrees(one.settings, node_.map.level());
+      bool same = region && region->agrees(one.settings);
       if (same && !one.hosts)
         one.of = region->id;
       if ((same && hosts == one.hosts) || one.refused)
-        continue;
-      needs = std::max(needs, one.settings.level());
-      if (node_.map.level() < one.settings.level())
         continue;
       proto::CommandRequest what;
       auto& cmd = *what.mutable_map()->mutable_announce_region();
@@ -150,11 +141,6 @@ void announcer::announce_all(boot_time now) {
       cmd.set_durability_unstated(one.choice == durability_choice::unstated
                                   && node_.map.level() >= map_level_defaults);
       what.set_of_region(one.of.value);
-      commands_.announce(now, std::move(what));
-    }
-    if (node_.map.level() < needs) {
-      proto::CommandRequest what;
-      what.mutable_map()->mutable_raise_level()->set_level(map_level_newest);
       commands_.announce(now, std::move(what));
     }
   }
@@ -184,30 +170,14 @@ void announcer::answered(boot_time now, const proto::MapCommand& said,
   if (!is_final(code))
     return;
   failure why{code, reply.detail(), reply.hint()};
-  auto tell = [&](const std::string& region) {
-    proto::Event event;
-    event.set_kind(proto::EVENT_KIND_REFUSED);
-    event.set_region(region);
-    event.set_text(why.detail);
-    node_.local_event(now, std::move(event));
-  };
-  if (said.has_raise_level()) { // others may be upgraded, or come back
-    // A leader that is new asks again, and nodes may be about to start.
-    constexpr boot_time patience = std::chrono::seconds{10};
-    if (level_refused_ == boot_time{0})
-      level_refused_ = now;
-    if (now - level_refused_ < patience)
-      return;
-    level_refused_ = now + std::chrono::minutes{1};
-    for (auto& [name, region] : announced_)
-      if (node_.map.level() < region.settings.level())
-        tell(name);
-    return;
-  }
   if (said.has_announce_region()) {
     auto& name = said.announce_region().settings().name();
     announced_[name].refused = true;
-    tell(name);
+    proto::Event event;
+    event.set_kind(proto::EVENT_KIND_REFUSED);
+    event.set_region(name);
+    event.set_text(why.detail);
+    node_.local_event(now, std::move(event));
   }
   node_.emit(stop_process{std::move(why)});
 }

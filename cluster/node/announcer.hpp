@@ -52,7 +52,6 @@ private:
   std::map<std::string, announcement> announced_;
   mutable bool all_announced_ = false; // until nodes or regions change
   boot_time announce_at_{0};
-  boot_time level_refused_{0}; // since when durable regions wait for it
   std::set<node_id> heard_of_; // until it is up
   node_id knocked_;            // last
   node_id knock_at_;           // somebody named it as the leader

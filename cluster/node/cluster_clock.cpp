@@ -45,6 +45,8 @@ void cluster_clock::follow(boot_time now, const proto::Echo& echo) {
 
 void cluster_clock::heard(boot_time now, node_id from,
                           const proto::Heartbeat& beat) {
+  if (!beat.has_clock())
+    return;
   auto& other = others_[from];
   if (other.incarnation != beat.incarnation())
     other = {beat.incarnation()};
@@ -55,8 +57,7 @@ void cluster_clock::heard(boot_time now, node_id from,
   other.leads[0] = std::max(
       other.leads[0], offset_of(clock_offset{beat.sent_ns() / 1000}, now));
   other.heard_at = now;
-  if (beat.has_clock())
-    other.reading = beat.clock();
+  other.reading = beat.clock();
 }
 
 // Other nodes stand in while there are too few voters to outvote one clock.
@@ -66,14 +67,6 @@ std::vector<node_id> cluster_clock::electors(std::vector<node_id> voters,
        voters.size() < 3 && next != map.nodes().end(); ++next)
     if (map.is_up(next->first) && std::ranges::count(voters, next->first) == 0)
       voters.push_back(next->first);
-  // An earlier release sends no readings, and a silent node may run it too.
-  auto has_reading = [&](node_id id) {
-    return id == self_ || (others_.contains(id) && others_.at(id).reading);
-  };
-  if (std::ranges::any_of(voters, [&](node_id id) {
-        return others_.contains(id) && !has_reading(id);
-      }))
-    std::erase_if(voters, std::not_fn(has_reading));
   return voters;
 }
 
@@ -87,7 +80,7 @@ void cluster_clock::decide(boot_time now, const std::vector<node_id>& voters,
       clocks.push_back(own_);
     } else if (found != others_.end()
                && now - found->second.heard_at <= lifetime_) {
-      auto& reading = *found->second.reading;
+      auto& reading = found->second.reading;
       auto lead = found->second.lead();
       clocks.push_back(received_offset(reading.wall_us()) + lead);
       if (!cluster_ && reading.has_cluster_us())

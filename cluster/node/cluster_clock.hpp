@@ -53,7 +53,7 @@ private:
     boot_time heard_at{};
     boot_time period_end{};
     clock_offset leads[2]{clock_offset::min(), clock_offset::min()};
-    std::optional<proto::ClockReading> reading{};
+    proto::ClockReading reading{};
   };
 
   std::vector<node_id> electors(std::vector<node_id> voters,

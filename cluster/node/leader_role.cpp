@@ -78,7 +78,7 @@ void leader_role::on(boot_time now, node_id from,
               || node->lease < 10 * node_.settings().heartbeat;
   node_.planner.heard(now, from, started, log_index{beat.applied()},
                       beat.facts(), node_.map);
-  node_.planner.reads(from, std::max(1u, beat.level()));
+  node_.planner.reads(from, beat.level());
   if (beat.has_load())
     node_.planner.measured(now, from, beat.load(), node_.map);
   named_keys::fingerprints keys;

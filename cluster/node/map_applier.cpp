@@ -1,5 +1,7 @@
 #include <troupe/cluster/node/map_applier.hpp>
 
+#include <troupe/cluster/upgrade/old_nodes.hpp>
+
 namespace troupe {
 
 void map_applier::apply(boot_time now,
@@ -180,8 +182,18 @@ void map_applier::tell_leader(boot_time now) {
 // Until the map shows this node up it is history that is read, from the disk or
 // from the leader: whoever owned something then may be gone for long.
 void map_applier::begin_routing() {
-  if (routing_ || !node_.joined())
+  if (routing_ || unreadable_ || !node_.joined())
     return;
+  // Only a leader of an earlier release admits a node there. [INV-UPGRADE-3]
+  if (node_.map.level() < map_level_oldest) {
+    unreadable_ = node_.is_retired = true; // it announces no region
+    return node_.emit(stop_process{
+        {errc::conflict,
+         "the cluster's map is at level " + std::to_string(node_.map.level())
+             + ", at which this release cannot join it",
+         "run troupectl forget " + node_.config.name + "; to upgrade, "
+             + std::string{upgrade::stop_all_nodes}}});
+  }
   routing_ = true;
   node_.lease.hurry(); // with what is on the disk, which is looked for now
   for (auto& [id, region] : node_.map.regions())

@@ -154,12 +154,8 @@ void node_core::actor_failed(boot_time now, partition_key key, epoch at,
 void node_core::actor_unknown(boot_time now, partition_key key, epoch at) {
   auto* region = node_.map.region(key.region);
   auto name = region ? region->settings.name : std::string{};
-  // An older leader would copy the field into the log.
-  auto how = node_.map.level() >= map_level_unhosted
-                 ? partition_host::end::unhosted
-                 : partition_host::end::unstarted;
   node_.host.failed(key, at, "this node does not host region '" + name + "'",
-                    how);
+                    partition_host::end::unhosted);
   if (region)
     announcer_.renounce(now, *region);
   pump(now);

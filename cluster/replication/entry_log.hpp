@@ -66,10 +66,10 @@ public:
   /// As `call_soon`, but it wakes the thread. Only if it `has_timer`.
   virtual void call_within(boot_time /*delay*/, std::function<void()>) {}
   virtual bool has_timer() const { return false; }
-  /// Reads a gap's records. If it `may_stream`, it can leave a `rest`. Blocks,
-  /// and returns nothing if they are unreadable.
+  /// Reads a gap's records. It can leave a `rest`. Blocks, and returns
+  /// nothing if they are unreadable.
   virtual std::optional<std::vector<std::string>>
-  read_missing(gap& missing, bool may_stream) const = 0;
+  read_missing(gap& missing) const = 0;
   /// Runs blocking tasks one at a time, concurrently with appends.
   virtual void in_background(std::function<void()> task) { task(); }
 };

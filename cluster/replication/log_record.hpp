@@ -109,7 +109,7 @@ struct piece_place {
 };
 
 /// Splits a KeptState that covers the entries up to `last` into log records.
-/// From `map_level_streams` on, the bytes may be one piece of it.
+/// The bytes may be one piece of it.
 class chunked_snapshot {
 public:
   chunked_snapshot(partition_key key, entry_id last,

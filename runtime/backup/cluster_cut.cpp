@@ -102,11 +102,9 @@ proto::StorageReply cut_cluster(const local_node& node,
   }
   if (machine.current() == phase::failed) {
     send_to(plan.nodes, step::FINISH);
-    // One that is moving has no image for a moment. Nodes below this level
-    // offer none.
+    // One that is moving has no image for a moment.
     if (auto key = machine.unreadable();
-        key && view.map.find(*key)->stage == stage::unassigned
-        && view.map.level() >= map_level_unhosted_backups)
+        key && view.map.find(*key)->stage == stage::unassigned)
       throw no_cut{"no current replica of " + view.name_of(*key)
                    + " can be read: it is damaged, or its node's program has "
                      "no entities"};

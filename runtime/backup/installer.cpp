@@ -58,8 +58,6 @@ void installer::add(const local_node& node, const proto::StatePiece& piece) {
     throw std::runtime_error{"a piece of the partition is missing"};
   replication::piece_place place{pieces_.buffer_offset(),
                                  pieces_.is_complete()};
-  if (!place.is_last && node.actors.plane().level() < map_level_streams)
-    return;
   auto state = *pieces_.take();
   if (!node.wait_until(std::chrono::seconds{10}, [&] {
         auto view = node.view();

@@ -114,10 +114,6 @@ private:
   void route(const proto::StorageRequest& request, completion done) {
     auto& map =
         recent_map(std::chrono::milliseconds{request.has_piece() ? 250 : 0});
-    if (map.level() < map_level_backups)
-      throw std::runtime_error{
-          "the cluster's map is at level " + std::to_string(map.level())
-          + "; upgrade all nodes, then: troupectl upgrade finish"};
     if (request.step() == proto::StorageRequest::CUT)
       return done(cut(request));
     auto to = request.node() == 0 ? node_.id() : node_id{request.node()};

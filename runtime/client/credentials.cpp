@@ -76,10 +76,7 @@ std::string credentials::token() const {
     if (text.empty()) // the name may be a misplaced token, so it is not shown
       throw std::invalid_argument{"the token file is missing or empty"};
   }
-  if (text.starts_with("\xef\xbb\xbf"))
-    text.erase(0, 3);
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  text = std::string{trimmed(without_byte_order_mark(text))};
   if (!std::ranges::all_of(text, [](char x) { return x > ' ' && x < 0x7f; }))
     throw std::invalid_argument{
         "the token must be one word of ASCII characters"};

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -18,8 +17,6 @@
 namespace troupe::config {
 
 namespace {
-
-using namespace std::string_view_literals;
 
 failure no_text(const std::string& path, const std::string& what,
                 const std::string& hint) {
@@ -63,28 +60,6 @@ failure too_large(const std::string& path, std::size_t bytes_max) {
                  "check that it is the right file");
 }
 
-// A text begins with characters of ASCII, or nearly always does: zeros beside
-// them are the other bytes of wider ones.
-std::optional<failure> other_encoding(const std::string& path,
-                                      std::string_view text) {
-  constexpr auto as_utf8 = "save it as UTF-8";
-  if (text.starts_with("\xff\xfe"sv) || text.starts_with("\xfe\xff"sv)
-      || (text.size() > 1 && (text[0] == '\0') != (text[1] == '\0')))
-    return no_text(path, "is UTF-16 or UTF-32", as_utf8);
-  if (text.contains('\0') || text.starts_with("\x1f\x8b"sv))
-    return no_text(path, "is not a text file",
-                   "check that it is the right file");
-  auto readable = for_people(text, text.npos);
-  auto differs =
-      std::mismatch(text.begin(), text.end(), readable.begin(), readable.end());
-  if (differs.first == text.end())
-    return std::nullopt;
-  auto line = 1 + std::count(text.begin(), differs.first, '\n');
-  return no_text(path + ':' + std::to_string(line),
-                 "has a character that is not UTF-8, but Latin-1 or the like",
-                 as_utf8);
-}
-
 } // namespace
 
 result<std::string> read_text(const std::string& path, std::size_t bytes_max) {
@@ -111,11 +86,11 @@ result<std::string> read_text(const std::string& path, std::size_t bytes_max) {
     if (out.size() > bytes_max)
       return too_large(path, bytes_max);
   }
-  if (out.starts_with("\ufeff"))
-    out.erase(0, 3);
-  if (auto why = other_encoding(path, out))
-    return *why;
-  return out;
+  auto text = as_text(out);
+  if (!text)
+    return no_text(path + ':' + std::to_string(text.error()), is_not_utf8,
+                   save_as_utf8);
+  return std::string{*text};
 }
 
 result<std::string> read_settled(const std::string& path,

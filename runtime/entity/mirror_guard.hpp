@@ -31,6 +31,7 @@ class mirror_guard {
 public:
   /// What the mirror may take over. Each includes the earlier ones.
   enum class claim : std::uint8_t {
+    nothing,
     empty,   // a destination without an owner and without rows
     unowned, // one without an owner
     lineage, // one whose owner has the same `lineage`

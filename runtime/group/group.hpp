@@ -8,9 +8,9 @@
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <variant>
 
 #include <troupe/cluster/group/cow_map.hpp>
+#include <troupe/cluster/result.hpp>
 #include <troupe/proto/group.pb.h>
 #include <troupe/runtime/group/engine.hpp>
 #include <troupe/runtime/group/machine.hpp>
@@ -19,21 +19,7 @@ namespace troupe::raft {
 
 /// A value, or why there is none.
 template <class T>
-class [[nodiscard]] outcome {
-public:
-  outcome(T value) : value_(std::move(value)) {}
-  outcome(refusal why) : value_(std::move(why)) {}
-
-  explicit operator bool() const { return value_.index() == 0; }
-  T& operator*() { return std::get<0>(value_); }
-  const T& operator*() const { return std::get<0>(value_); }
-  T* operator->() { return &std::get<0>(value_); }
-  const T* operator->() const { return &std::get<0>(value_); }
-  const refusal& error() const { return std::get<1>(value_); }
-
-private:
-  std::variant<T, refusal> value_;
-};
+using outcome = basic_result<T, refusal>;
 
 /// One member of a group that replicates the state machine `M`:
 ///

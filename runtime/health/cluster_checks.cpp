@@ -121,7 +121,7 @@ problems check_cluster(status_source& view) {
       region_check check{std::move(*region), nodes, found};
       check.check_partitions();
       if (row.settings.is_durable())
-        reported_full.merge(check.check_replicas(status.map_level));
+        reported_full.merge(check.check_replicas());
     }
   for (auto& node : nodes)
     if (node.is_full && !reported_full.contains(node.name))

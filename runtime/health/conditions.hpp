@@ -54,8 +54,7 @@ TROUPE_CONDITION(
     "the coordinator thread has been stuck for {time}",
     "look for a blocking call in a placement strategy, and restart the node");
 TROUPE_CONDITION(no_report, remark,
-                 "no health report has arrived from {nodes}: they are slow, or "
-                 "run an earlier release",
+                 "no health report has arrived from {nodes} in time",
                  "ask each: troupectl --addr ADDRESS health");
 TROUPE_CONDITION(more_conditions, warning, "{node} names {count} more",
                  "ask it: troupectl --addr ADDRESS health");
@@ -523,9 +522,9 @@ TROUPE_CONDITION(
     mirror_stale, warning,
     "on {node}, mirror {target} of region {region} is stale: its destination "
     "may have other data than the cluster",
-    "it loads the destination again by itself, which troupectl views {region} "
-    "shows; after a restore with --hold, or if the destination has another "
-    "owner, add --rebuild {target}, and --take-over to replace that owner");
+    "troupectl views {region} shows its reload, which begins by itself; after "
+    "a restore with --hold, add --rebuild {target}, and if the destination may "
+    "belong to another owner, also --take-over");
 TROUPE_CONDITION(
     view_missing, urgent,
     "{count} partitions of region {region} have lacked the {kind} {target} for "
@@ -557,10 +556,6 @@ TROUPE_CONDITION(
     program_mistake, remark,
     "on {node}, entity type {region} probably has a bug: {mistakes}",
     "correct the program");
-TROUPE_CONDITION(views_await_upgrade, remark,
-                 "on {node}, the indexes and mirrors of region {region} do not "
-                 "work before map level 15",
-                 "upgrade all nodes, then: troupectl upgrade finish");
 TROUPE_CONDITION(work_paused, remark,
                  "on {node}, region {region} has paused work",
                  "list the pauses with: troupectl pending {region}");

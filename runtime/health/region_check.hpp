@@ -17,7 +17,7 @@ public:
 
   void check_partitions();
   /// For a durable region. Returns the nodes whose full disks it has reported.
-  std::set<std::string> check_replicas(std::uint32_t map_level);
+  std::set<std::string> check_replicas();
 
 private:
   using numbers = std::vector<partition_id>;

@@ -7,9 +7,9 @@ namespace troupe::health {
 
 constexpr std::size_t replicas_wanted = region_settings::copies;
 
-std::set<std::string> region_check::check_replicas(std::uint32_t map_level) {
-  auto minimum = replicas_min(region_.settings.copies_min, region_.hosts.size(),
-                              map_level);
+std::set<std::string> region_check::check_replicas() {
+  auto minimum =
+      replicas_min(region_.settings.copies_min, region_.hosts.size());
   check_replica_counts(minimum);
   check_zones();
   auto full = check_full_disks(minimum);

@@ -1,22 +1,14 @@
 #include <troupe/runtime/http/uri.hpp>
 
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/runtime/http/host.hpp>
 
 #include <algorithm>
+#include <format>
 
 namespace troupe::http {
 
 namespace {
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9')
-    return c - '0';
-  if (c >= 'a' && c <= 'f')
-    return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F')
-    return c - 'A' + 10;
-  return -1;
-}
 
 bool unreserved(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z')
@@ -49,31 +41,21 @@ result<std::string> percent_decode(std::string_view text) {
       out += text[i];
       continue;
     }
-    auto high = i + 1 < text.size() ? hex_value(text[i + 1]) : -1;
-    auto low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
-    if (high < 0 || low < 0)
+    unsigned char byte = 0;
+    if (i + 2 >= text.size() || !parse_whole(text.substr(i + 1, 2), byte, 16))
       return api_error{api_errc::bad_percent_encoding,
                        "'" + std::string(text.substr(i, 3))
                            + "' is not % and two hexadecimal digits"};
-    out += static_cast<char>(high * 16 + low);
+    out += static_cast<char>(byte);
     i += 2;
   }
   return out;
 }
 
 std::string percent_encode(std::string_view text) {
-  static constexpr char digits[] = "0123456789ABCDEF";
   std::string out;
-  for (char c : text) {
-    if (unreserved(c)) {
-      out += c;
-      continue;
-    }
-    auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += digits[byte >> 4];
-    out += digits[byte & 15];
-  }
+  for (char c : text)
+    out += unreserved(c) ? std::string{c} : std::format("%{:02X}", c);
   return out;
 }
 

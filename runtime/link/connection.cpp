@@ -94,9 +94,8 @@ void connection::turn_away(std::string answer) {
   finish(std::move(answer));
 }
 
-void connection::speak(std::uint32_t protocol) {
-  protocol_ = protocol;
-  sums_ = !seal_ && protocol >= protocol_of_sums; // TLS has its own
+void connection::begin_session() {
+  sums_ = !seal_; // TLS has its own
   if (sums_)
     reader_.expect_sums();
 }

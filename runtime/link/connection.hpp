@@ -78,9 +78,8 @@ public:
   /// The same for who knows no frames, nor the preamble. Nothing was sent yet.
   void turn_away(std::string answer);
 
-  /// The handshake has chosen it: what comes from now on may have checksums.
-  void speak(std::uint32_t protocol);
-  std::uint32_t protocol() const { return protocol_; }
+  /// Ends the handshake. Without TLS, what follows has checksums.
+  void begin_session();
   node_id via() const { return via_; }
   bool has_sums() const { return sums_; }
 
@@ -142,7 +141,6 @@ private:
   const std::uint64_t era_;
   std::uint64_t judged_era_ = era_; // of the last protection that let it stay
   const node_id via_;
-  std::uint32_t protocol_ = 0;
   owner* owner_;
   std::string remote_;
   frame_reader reader_;

@@ -6,8 +6,7 @@
 namespace troupe::link {
 
 bool peer_link::carries_probes() const {
-  return is_member_ && session_.live()
-         && connection_->protocol() >= protocol_of_detours;
+  return is_member_ && session_.live();
 }
 
 void peer_link::ping() {

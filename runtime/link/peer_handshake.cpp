@@ -129,7 +129,7 @@ bool peer_link::go_live(const hello& x) {
     settle();
     return false;
   }
-  connection_->speak(choose_protocol(x.protocol, in_.what.protocol));
+  connection_->begin_session();
   if (!out_.connect(x.resume.received, connection_->has_sums())) {
     guard.unlock();
     fail(malformed_reason::handshake);

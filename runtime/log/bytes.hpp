@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/little_endian.hpp>
 
 /// Numbers and bytes in files.
@@ -23,9 +24,5 @@ void put(std::string& to, T x) {
 constexpr std::uint64_t round_up(std::uint64_t x, std::uint64_t to) {
   return (x + to - 1) & ~(to - 1);
 }
-
-std::string to_hex(std::string_view bytes);
-/// False if `text` is not pairs of lower case hexadecimal digits.
-bool from_hex(std::string_view text, std::string& to);
 
 } // namespace troupe::disk

@@ -120,7 +120,7 @@ uuid random_uuid() {
 }
 
 std::string to_string(const uuid& x) {
-  return to_hex({reinterpret_cast<const char*>(x.data()), x.size()});
+  return to_hex(x);
 }
 
 identity_file::identity_file(const directory_lock& lock)

@@ -28,7 +28,7 @@ std::string stem_of(std::string_view region) {
     if ((c >= 'a' && c <= 'z') || std::isdigit(c) || c == '_' || c == '-')
       to += static_cast<char>(c);
     else
-      to += "%" + to_hex({reinterpret_cast<const char*>(&c), 1});
+      to += "%" + to_hex(std::string(1, static_cast<char>(c)));
   }
   return to;
 }

@@ -16,7 +16,6 @@ struct problem {
   TROUPE_FIELD(std::string, what){};
   TROUPE_FIELD(std::string, step){}; // the remedy
   TROUPE_FIELD(bool, remark){};
-  // Nodes of earlier releases report neither of these.
   TROUPE_FIELD(std::string, id, .if_default = omit){};
   TROUPE_FIELD(std::string, subject, .if_default = omit){};
   /// The part of `what` that needs the role `data` for this region.

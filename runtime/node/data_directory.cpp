@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <troupe/cluster/upgrade/old_nodes.hpp>
 #include <troupe/proto/raft.pb.h>
 #include <troupe/runtime/log/copy_mark.hpp>
 #include <troupe/runtime/log/first_snapshot.hpp>
@@ -99,8 +100,7 @@ static failure begin_as_founder(node_parts& node, disk::raft_store& store,
   }
   if (!empty)
     return {};
-  if (founding.first_index == 1
-      && (founding.map_level > 1 || since_2025_ms() == 1))
+  if (founding.first_index == 1)
     logger().warn("{}: the clock was not set at startup, so the epochs of this "
                   "new cluster begin at 1: an external store that has seen "
                   "epochs of an earlier cluster will reject them; if you use "
@@ -158,6 +158,8 @@ failure recover_map_log(node_parts& node,
     if (!bytes)
       return from_disk(bytes.error());
     disk.snapshot = std::make_shared<const std::string>(std::move(*bytes));
+    node.refuses_earlier_releases = upgrade::is_outside_level(
+        map_level_oldest, *disk.snapshot, recovered.log);
   }
   disk.log = std::move(recovered);
   if (disk.log.hard.commit < disk.log.snapshot.index)

@@ -1,12 +1,10 @@
 #include <troupe/runtime/node/link_handler.hpp>
 
 #include <troupe/actors/scheduling/hooked_thread.hpp>
+#include <troupe/cluster/upgrade/old_nodes.hpp>
 #include <troupe/runtime/logger.hpp>
 
 namespace troupe {
-
-// Only nodes with this link protocol can read maps of level 2.
-constexpr std::uint32_t protocol_of_level_2 = 3;
 
 namespace {
 
@@ -104,19 +102,21 @@ void link_handler::on_session_ended(const link::session_end& end) {
   node_.storage.disconnected(end.peer);
 }
 
+// Nodes of earlier releases are peers only in a rolling upgrade.
+// [INV-UPGRADE-2]
 std::optional<link::refusal> link_handler::on_hello(const link::hello& from) {
-  if (from.protocol.max < protocol_of_level_2
-      && node_.mirror.state().level >= 2)
-    return link::refusal{link::refusal_code::owner,
-                         "'" + from.from.name
-                             + "' runs a release of troupe that cannot read "
-                               "this cluster's map: start the newer one",
-                         static_cast<std::uint32_t>(errc::conflict)};
+  if (from.protocol.max == link::protocol_oldest
+      && (node_.refuses_earlier_releases
+          || node_.mirror.state().level > map_level_oldest))
+    return link::refusal{
+        link::refusal_code::owner,
+        "'" + from.from.name
+            + "' runs an earlier release of troupe, which can take part only "
+              "at map level 16: above it, start the new one there; below it, "
+            + std::string{upgrade::stop_all_nodes},
+        static_cast<std::uint32_t>(errc::conflict)};
   auto known = node_.mirror.node(from.from.node);
-  auto refused = refuse_stranger(from.from, known ? &*known : nullptr, from.up);
-  if (!refused)
-    node_.others->greeted(from.from.node, from.protocol.max);
-  return refused;
+  return refuse_stranger(from.from, known ? &*known : nullptr, from.up);
 }
 
 bool link_handler::runs(const link::identity& who) {

@@ -127,7 +127,7 @@ void node::subscribe(const caf::actor& who) {
   if (!who || dynamic_cast<router*>(caf::actor_cast<caf::abstract_actor*>(who)))
     return logger().error("subscribe takes an actor, not a router: subscribe "
                           "an actor that forwards the events");
-  impl_->node_.events.subscribe(*impl_->node_.system, who);
+  impl_->node_.events.subscribers.add(who);
 }
 
 bool node::hosts(const std::string& region) const {

@@ -39,7 +39,7 @@ bool node::impl::dismantle() {
   auto regions = std::exchange(regions_, {});
   guard.unlock();
   regions.clear();
-  node_.events.let_go();
+  node_.events.subscribers.end();
   auto& plane = node_.actors->plane();
   auto await = [&](const char* what, std::function<void()> step) {
     return shutdown_.await(what, std::move(step));
@@ -251,7 +251,7 @@ region node::impl::host(const std::string& name, region_options options,
   // The map would refuse it too, but only when the first one is replaced.
   if (!flaw && was_hosted)
     if (auto there = node_.mirror.find(name);
-        there && !there->agrees(region.settings, node_.mirror.state().level))
+        there && !there->agrees(region.settings))
       flaw = other_settings(region.settings, there->settings);
   if (is_late && flaw) {
     guard.unlock();

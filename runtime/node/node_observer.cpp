@@ -78,7 +78,7 @@ void node_observer::ticked(const node_core& core, boot_time late) {
 }
 
 void node_observer::check_and_log(const node_core& core, boot_time now) {
-  node_.events.drop_ended();
+  node_.events.subscribers.drop_ended();
   auto lines = node_.events.take_lines(now);
   // Elected in what is history to it.
   auto& led = core.leadership();

@@ -44,6 +44,9 @@ public:
   void had_happened(const proto::Event& event) override {
     node_.events.remember(event);
   }
+  void missed_events(std::uint64_t count, std::uint64_t last_seq) override {
+    node_.events.subscribers.skip(count, last_seq);
+  }
   void command_done(const proto::CommandReply&) override {}
   void stop_process(const failure& why) override { node_.stop_process(why); }
   void has_killed(std::vector<caf::actor> all) override {

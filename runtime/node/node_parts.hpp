@@ -58,6 +58,8 @@ struct node_parts {
   std::vector<caf::actor> killed;  // by the coordinator, until it has ended
   std::atomic<int> stop_asked{-1}; // a node::stop_kind
   std::atomic<bool> reload_asked{false};
+  /// The map on its disk was not at `map_level_oldest` when it started.
+  std::atomic<bool> refuses_earlier_releases{false};
   posix_semaphore stop_signal;
 
   node_options options; // it was started with

@@ -143,12 +143,20 @@ std::vector<std::string> guarded_table::run(change request) {
     run_as(any_owner);
   } else if (!run_as(owner_of(*guard))) {
     bool has_owner = row[owner] != "0";
-    bool may_claim =
-        !has_owner || guard->may_take() >= mirror_guard::claim::lineage;
-    if (!may_claim || !run_as(claim(*guard)))
+    // A mirror of version 0.3 has written before, but has no checkpoint.
+    bool was_emptied =
+        !has_owner && guard->may_take() == mirror_guard::claim::unowned
+        && checkpoint.empty()
+        && pool_.run({"SELECT EXISTS (SELECT FROM " + name_ + ')'}).at(0)
+               == "f";
+    auto needed =
+        has_owner ? mirror_guard::claim::lineage : mirror_guard::claim::empty;
+    if (guard->may_take() < needed || !run_as(claim(*guard)))
       throw destination_taken{"the table " + name_
-                              + " belongs to another mirror or cluster"};
-    if (has_owner) // its latest rows may be newer than the current reload
+                              + (has_owner ? " belongs" : " may belong")
+                              + " to another mirror or cluster"};
+    // Another owner's latest rows may be newer than the current reload.
+    if (has_owner || was_emptied)
       throw destination_behind{};
   }
   if (row.at(is_current) != "t")

@@ -23,15 +23,14 @@ std::uint64_t replica_storage::bytes(partition_key key) const {
 }
 
 std::optional<std::vector<std::string>>
-replica_storage::read_missing(replication::gap& missing, bool may_stream) const
-    try {
+replica_storage::read_missing(replication::gap& missing) const try {
   if (!events_)
     return std::vector<std::string>{};
   // An actor's next snapshot would overtake a copy in pieces.
   bool is_stored =
       applier() && applier()->records().applied(missing.key).index > 0;
-  auto bytes = may_stream && is_stored ? 2 * applier()->piece_bytes()
-                                       : replication::whole_state;
+  auto bytes =
+      is_stored ? 2 * applier()->piece_bytes() : replication::whole_state;
   auto parts = storage::read_gap(*events_, missing, bytes, [&] {
     if (applier())
       applier()->retain(missing.key);

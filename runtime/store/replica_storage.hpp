@@ -23,7 +23,7 @@ public:
   replication::log_summary summary_of(partition_key key) const override;
   std::uint64_t bytes(partition_key key) const override;
   std::optional<std::vector<std::string>>
-  read_missing(replication::gap& missing, bool may_stream) const override;
+  read_missing(replication::gap& missing) const override;
   state_on_disk load(partition_key key) const override;
   state_on_disk reference(partition_key key) const override;
   state_on_disk resolve(partition_key key) const override;

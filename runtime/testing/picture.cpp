@@ -1,6 +1,7 @@
 // The cluster for people.
 #include <algorithm>
 #include <cstdio>
+#include <format>
 #include <utility>
 
 #include <troupe/cluster/map/event_kind.hpp>
@@ -33,10 +34,7 @@ std::string line_of(const event& x) {
 } // namespace
 
 std::string to_text(std::chrono::nanoseconds time) {
-  char out[48];
-  std::snprintf(out, sizeof out, "%.3f s",
-                std::chrono::duration<double>(time).count());
-  return out;
+  return std::format("{:.3f} s", std::chrono::duration<double>(time).count());
 }
 
 std::string cluster::impl::picture_of(const machine& m) const {

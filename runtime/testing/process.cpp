@@ -61,7 +61,7 @@ process::process(config what, timeline& time, memory_network& net,
 
 process::~process() {
   end(false);
-  subscribers_.clear();
+  subscribers_.end();
   sender_ = nullptr;
   // An actor that outlives its end (detached, blocking) is not waited for.
   system_->await_actors_before_shutdown(system_->registry().running() == 0);
@@ -249,8 +249,7 @@ void process::happened(const proto::Event& event) {
   if (ended_)
     return;
   listener_.happened(index_, event);
-  for (auto& who : subscribers_)
-    caf::anon_send(who, event);
+  subscribers_.send(event);
 }
 
 void process::stop_process(const failure& why) {

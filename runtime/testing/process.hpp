@@ -95,11 +95,7 @@ public:
   void post(std::function<void(coordinator_actor&)> f) {
     member_->post(std::move(f));
   }
-  void subscribe(caf::actor who) {
-    if (std::find(subscribers_.begin(), subscribers_.end(), who)
-        == subscribers_.end())
-      subscribers_.push_back(std::move(who));
-  }
+  void subscribe(const caf::actor& who) { subscribers_.add(who); }
   /// Whoever sends plain messages for the test.
   const caf::actor& sender() const { return sender_; }
 
@@ -134,6 +130,9 @@ public:
   void partition_changed(const region_record&, partition_id) override {}
   void nodes_changed(const node_core&) override {}
   void happened(const proto::Event& event) override;
+  void missed_events(std::uint64_t count, std::uint64_t last_seq) override {
+    subscribers_.skip(count, last_seq);
+  }
   void had_happened(const proto::Event& event) override;
   void command_done(const proto::CommandReply&) override {}
   void stop_process(const failure& why) override;
@@ -172,7 +171,7 @@ private:
   std::optional<member> member_;
   caf::actor sender_;
   const node_core* core_ = nullptr; // the coordinator's
-  std::vector<caf::actor> subscribers_;
+  event_receivers subscribers_;
   bool ended_ = false;
   bool paused_ = false;
   std::deque<std::function<void()>> backlog_;

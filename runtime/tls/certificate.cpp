@@ -1,6 +1,7 @@
 #include <troupe/runtime/tls/certificate.hpp>
 
 #include <ctime>
+#include <format>
 #include <new>
 
 #include <arpa/inet.h>
@@ -73,11 +74,7 @@ refusal damaged(const std::string& path, const pem_block& x) {
 } // namespace
 
 std::string to_string(date x) {
-  auto seconds = static_cast<std::time_t>(x.time_since_epoch().count());
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  char out[64];
-  return {out, std::strftime(out, sizeof out, "%Y-%m-%d %H:%M:%S UTC", &utc)};
+  return std::format("{:%F %T} UTC", x);
 }
 
 bool is_ip(const std::string& host) {

@@ -60,14 +60,6 @@ result<std::string> read_small_file(const std::string& path) {
   return out;
 }
 
-/// PEM is ASCII. Dropping all other bytes removes byte-order marks and UTF-16,
-/// also from a bundle whose parts were saved in different encodings.
-std::string as_ascii(std::string_view bytes) {
-  std::string out{bytes};
-  std::erase_if(out, [](unsigned char c) { return c == 0 || c >= 0x80; });
-  return out;
-}
-
 template <auto Read, auto Free>
 bool is_der(std::string_view bytes) {
   auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
@@ -91,6 +83,9 @@ refusal describe_other(std::string_view bytes, const std::string& path) {
   if (is_der<d2i_PKCS12, PKCS12_free>(bytes))
     return {path + " is a PKCS #12 file (.p12, .pfx), not PEM",
             "convert it: openssl pkcs12 -nodes -in " + path + " -out all.pem"};
+  if (auto text = as_text(bytes); !text)
+    return {path + ':' + std::to_string(text.error()) + ' ' + is_not_utf8,
+            save_as_utf8};
   return {path + " has no PEM block", name_a_pem_file};
 }
 
@@ -109,7 +104,9 @@ std::optional<std::string_view> marked(std::string_view line,
 
 result<std::vector<pem_block>> read_pem(std::string_view bytes,
                                         const std::string& path) {
-  auto text = as_ascii(bytes);
+  auto text = as_text(bytes);
+  if (!text)
+    return describe_other(bytes, path);
   std::vector<pem_block> out;
   bool open = false;
   std::size_t number = 0;
@@ -119,9 +116,9 @@ result<std::vector<pem_block>> read_pem(std::string_view bytes,
                        + " that begins here has no end",
                    "copy the complete file again"};
   };
-  for (std::string_view rest = text; !rest.empty();) {
+  for (std::string_view rest = *text; !rest.empty();) {
     auto end = std::min(rest.find('\n'), rest.size());
-    auto line = trimmed(rest.substr(0, end));
+    auto line = trimmed(without_byte_order_mark(rest.substr(0, end)));
     rest.remove_prefix(std::min(end + 1, rest.size()));
     ++number;
     if (auto kind = marked(line, "-----BEGIN ")) {

@@ -124,7 +124,7 @@ class Access(ClusterCase):
     def test_bundle_of_mixed_forms_loses_no_certificate(self) -> None:
         bundle = self.call(*"openssl x509 -in ca.pem -addtrust serverAuth".split())
         self.assertIn("TRUSTED CERTIFICATE", bundle)
-        encodings = "utf-8-sig", "utf-16", "ascii"
+        encodings = "utf-8-sig", "ascii"
         for name in encodings:
             self.issue(name, "", *CA)
         (self.folder / "all.pem").write_bytes(bundle.encode() + b"".join(

@@ -14,8 +14,8 @@ struct no_rows : replication::entry_log, replication::state_store {
   replication::log_summary summary_of(partition_key) const override {
     return {};
   }
-  std::optional<std::vector<std::string>> read_missing(replication::gap&,
-                                                       bool) const override {
+  std::optional<std::vector<std::string>>
+  read_missing(replication::gap&) const override {
     return std::nullopt;
   }
   state_on_disk load(partition_key) const override { return {}; }

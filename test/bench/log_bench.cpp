@@ -136,13 +136,8 @@ figures store(const std::string& directory, int rounds, int batch,
 void checksums() {
   std::string bytes(1u << 20, 'x');
   std::uint32_t crc = 0;
-  auto run = [&](auto how) {
-    return measure(200, [&](int) { crc = how(crc, bytes); });
-  };
-  auto fast = run(disk::crc32c);
-  auto slow = run(disk::crc32c_portable);
-  std::printf("crc32c: %.1f GB/s, portable %.1f GB/s (%x)\n",
-              1.048576e3 / fast.p50_us, 1.048576e3 / slow.p50_us, crc);
+  auto took = measure(200, [&](int) { crc = disk::crc32c(crc, bytes); });
+  std::printf("crc32c: %.1f GB/s (%x)\n", 1.048576e3 / took.p50_us, crc);
 }
 
 } // namespace

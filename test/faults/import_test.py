@@ -87,7 +87,7 @@ class Import(ClusterCase):
     def test_wrong_data_is_refused_by_its_cause(self) -> None:
         for cause, content in [
             ("CSV", b"key,cents\na,5\n"),
-            ("UTF-16", lines(*RECORDS).decode().encode("utf-16")),
+            ("not UTF-8", lines(*RECORDS).decode().encode("utf-16")),
             ("ends unexpectedly", json.dumps(RECORDS).encode()[:-1]),
             ("unexpected end", gzip.compress(lines(*RECORDS))[:-9]),
             ("data check", gzip.compress(3000 * lines(*RECORDS))[:-8] + bytes(8)),

@@ -5,7 +5,8 @@ import random
 import signal
 import time
 import unittest
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 from unittest import mock
 
 import namespace
@@ -114,9 +115,15 @@ class Scripted(WalletCase):
 
     def test_credentials_may_be_renewed_in_steps(self) -> None:
         service = self.serve()
-        steps = [lambda: self.issue("", "half-written"),
-                 lambda: (self.folder / ".aws/credentials").write_text("[defau")]
-        service.hook = lambda _: steps.pop(0)() and None if steps else None
+        steps: list[Callable[[], object]] = [
+            lambda: self.issue("", "half-written"),
+            lambda: (self.folder / ".aws/credentials").write_text("[defau")]
+
+        def renew(_: Request) -> None:
+            if steps:
+                steps.pop(0)()
+
+        service.hook = renew
         self.assertIn("the earlier credentials", self.ctl("backup", "create", CHAIN))
         self.issue("")
         self.ctl("backup", "verify", CHAIN)
@@ -204,6 +211,7 @@ class Settings(WalletCase):
         name = "a long name " * 9 + "end"
         self.service.token = "t" * 5000
         token = f"aws_session_token = {self.service.token}\n"
+        variables: Any
         for config, credentials, variables in (
                 (f"\ufeff# a\r\n[default]\r{own}", keys, {}),
                 (f"[profile default]\n{own}s3 =\n  a = 1\n\n  b = 2\n", keys, {}),
@@ -226,6 +234,7 @@ class Settings(WalletCase):
     def test_what_is_not_understood_is_refused(self) -> None:
         start = f"[default]\nendpoint_url = {self.other.url}\n"
         keys, host = "[default]\n" + self.KEYS, self.other.url.removeprefix("http://")
+        variables: Any
         for reason, config, credentials, variables in (
                 ("https://HOST", start, keys, {"AWS_ENDPOINT_URL": host}),
                 ("https://HOST", start, keys, {"AWS_ENDPOINT_URL": f"http://a@{host}"}),
@@ -233,11 +242,13 @@ class Settings(WalletCase):
                 ("does not exist", start, keys, {"AWS_PROFILE": "typo"}),
                 ("does not exist", start + "services = typo\n", keys, {}),
                 ("role_arn", start + "role_arn = arn\n", keys, {}),
-                ("addressing_style", start + "s3 =\n  addressing_style = x\n", keys, {}),
+                ("addressing_style",
+                 start + "s3 =\n  addressing_style = x\n", keys, {}),
                 ("within its setting s3",
                  f"[default]\ns3 =\n  endpoint_url = {self.other.url}\n", keys, {}),
                 ("line 3", start + "endpoint_url = again\n", keys, {}),
-                ("line 3", f"[default]\nendpoint_url =\n  {self.other.url}\n", keys, {}),
+                ("line 3",
+                 f"[default]\nendpoint_url =\n  {self.other.url}\n", keys, {}),
                 ("has both", start + "[profile default]\n", keys, {}),
                 ("not expanded", start, keys, {"AWS_CONFIG_FILE": "$HOME/config"}),
                 ("line 1", start, self.KEYS, {}),
@@ -249,8 +260,8 @@ class Settings(WalletCase):
     @quick
     def test_the_bucket_can_be_part_of_the_host(self) -> None:
         self.list_with("[default]\ns3 =\n  addressing_style = virtual\n"
-                       "endpoint_url = http://storage.test\n", "[default]\n" + self.KEYS,
-                       http_proxy=self.service.url)
+                       "endpoint_url = http://storage.test\n",
+                       "[default]\n" + self.KEYS, http_proxy=self.service.url)
         self.assertEqual(self.service.requests[0].host, "bucket.storage.test")
 
 

@@ -162,8 +162,9 @@ class Service:
         return xml("CompleteMultipartUploadResult")
 
     def page(self, query: dict[str, str]) -> Answer:
-        keys = sorted(key for key in list(self.files) if key.startswith(query["prefix"])
-                      and key > query.get("continuation-token", query.get("start-after", "")))
+        after = query.get("continuation-token", query.get("start-after", ""))
+        keys = sorted(key for key in list(self.files)
+                      if key.startswith(query["prefix"]) and key > after)
         size = self.page_size
         text = f"<IsTruncated>{str(len(keys) > size).lower()}</IsTruncated>"
         for key in keys[:size]:

@@ -10,7 +10,7 @@
 
 #include <test/catch.hpp>
 
-#include <troupe/runtime/log/bytes.hpp>
+#include <troupe/cluster/hex_text.hpp>
 
 using namespace troupe;
 
@@ -20,7 +20,7 @@ std::vector<std::string> corpus(const std::string& target) {
   std::ifstream in{TROUPE_FUZZ_CORPUS "/" + target + ".hex"};
   std::vector<std::string> out;
   for (std::string line; std::getline(in, line);)
-    REQUIRE(disk::from_hex(line, out.emplace_back()));
+    REQUIRE(from_hex(line, out.emplace_back()));
   REQUIRE_FALSE(out.empty());
   return out;
 }

@@ -12,6 +12,8 @@
 #include <openssl/ssl.h>
 
 #include <test/unit/link/transport_fixture.hpp>
+#include <troupe/cluster/link/hello_codec.hpp>
+#include <troupe/cluster/link/sums.hpp>
 #include <troupe/cluster/link/wire.hpp>
 #include <troupe/runtime/link/net.hpp>
 
@@ -104,6 +106,17 @@ private:
   std::uint64_t strangers_ = 0;
 };
 
+// A fuzzer could not find the checksums.
+std::string after_handshake(std::string_view pieces, std::uint64_t attempt) {
+  hello x{.protocol = {},
+          .from = link::test::who(9),
+          .to = node_id{1},
+          .resume = {.attempt = attempt, .session = attempt}};
+  std::string bytes{preamble};
+  append_frame(bytes, piece_type::hello, encode(x));
+  return bytes + block_of(pieces.substr(0, block_bytes_max));
+}
+
 } // namespace
 
 void port(std::string_view input) {
@@ -119,6 +132,8 @@ void port(std::string_view input) {
   if ((input[0] & 1) != 0)
     bytes = preamble;
   bytes += input.substr(1);
+  if ((input[0] & 6) == 4)
+    bytes = after_handshake(input.substr(1), inputs);
   if ((input[0] & 2) != 0 && !bytes.empty() && std::getenv("TROUPE_TEST_TLS"))
     nodes->say_sealed(bytes);
   else

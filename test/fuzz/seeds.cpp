@@ -11,10 +11,10 @@
 
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/plane/data_frames.hpp>
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/link/hello_codec.hpp>
 #include <troupe/cluster/link/wire.hpp>
 #include <troupe/cluster/node/frame_kind.hpp>
-#include <troupe/runtime/log/bytes.hpp>
 
 using namespace troupe;
 
@@ -22,7 +22,7 @@ namespace {
 
 void write(const std::string& target, const std::string& bytes) {
   std::ofstream{TROUPE_FUZZ_CORPUS "/" + target + ".hex", std::ios::app}
-      << disk::to_hex(bytes) << "\n";
+      << to_hex(bytes) << "\n";
 }
 
 std::string piece(link::piece_header x, std::string_view payload) {
@@ -34,7 +34,6 @@ std::string piece(link::piece_header x, std::string_view payload) {
 
 link::hello a_hello() {
   link::hello x;
-  x.protocol.max = link::protocol_of_sums - 1; // a fuzzer makes no blocks
   x.from.cluster.fill(1);
   x.from.node = node_id{9};
   x.from.incarnation = incarnation{1};
@@ -75,6 +74,7 @@ TEST_CASE("fuzz: the first inputs are written", "[.][seeds]") {
                       + piece({0, 0, piece_type::goodbye, 0, first, 4}, ""));
   write("port", '\1' + hello + frames);
   write("port", '\1' + frames);
+  write("port", '\4' + frames);
   std::string ask;
   link::append_frame(ask, piece_type::introduce, "who are you");
   write("port", '\1' + ask);

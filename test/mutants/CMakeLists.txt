@@ -93,6 +93,7 @@ include(store.cmake)
 include(topic.cmake)
 include(turn.cmake)
 include(defaults.cmake)
+include(upgrade.cmake)
 
 get_property(mutations GLOBAL PROPERTY mutations)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/all "${mutations}")

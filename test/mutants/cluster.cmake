@@ -340,7 +340,7 @@ mutant(last_keepers_leave unit_map cluster/map/shard_map_partitions.cpp
 mutant(lost_owner_leaves_too_few unit_map cluster/map/shard_map_partitions.cpp
   "static_cast<std::size_t>(others) >= replicas_min(region)" "true")
 mutant(lost_owner_leaves_at_once unit_map cluster/map/shard_map_partitions.cpp
-  "level_ < map_level_returns" "true")
+  "      unassign(a, region);" "drop_replica(ctx, a, region, owner); unassign(a, region);")
 mutant(waiting_start_drops_a_witness unit_replication cluster/replication/replica_proposal.hpp
   "is_running || nodes.size() - away >= minimum" "is_running || away < 99"
   test/unit/replication/replica_tracker_test.cpp)
@@ -718,150 +718,10 @@ mutant(what_restarts_is_planned_elsewhere sim_cluster
   cluster/coordinator/ownership_input.cpp
   "!keeping.contains(a.owner)" "true"
   "*rolling restart moves and parks nothing*")
-mutant(older_releases_get_what_they_cannot_read unit_coordinator
-  cluster/coordinator/coordinator_requests.cpp
-  "entry.command.mutable_node_up()->clear_reserved();" ";"
-  "*wishes wait for the end of the upgrade*")
-mutant(who_leaves_waits_for_what_nobody_takes sim_cluster
-  cluster/node/shutdown_checks.cpp "&& has_successor(p)" "&& (has_successor(p) || true)"
-  "*though nobody may take*")
-
-# States and actors of a host.
-mutant(confirmed_before_its_state_was_on_disk unit_handoff
-  cluster/handoff/partition_host_facts.cpp
-  "? r.saved->is_on_disk()" "? true"
-  "*when it is on the disk*")
-mutant(state_of_another_epoch_is_taken_for_it unit_handoff
-  cluster/handoff/partition_host.cpp
-  "if (is_of(r.received, at))" "if (r.received)"
-  "*a state of another epoch*")
-mutant(own_state_of_another_epoch_is_taken_for_it unit_handoff
-  cluster/handoff/partition_host.cpp
-  "if (is_of(r.saved, at))" "if (r.saved)"
-  "*a state of another epoch*")
-mutant(copy_of_another_epoch_is_offered unit_handoff
-  cluster/handoff/partition_host_facts.cpp
-  "return is_of(r.received, now.epoch) &&" "return r.received &&"
-  "*a copy of another epoch*")
-mutant(orphan_of_another_epoch_is_offered unit_handoff
-  cluster/handoff/partition_host_facts.cpp
-  "(is_of(r.saved, at) || is_of(r.received, at))" "(r.saved || r.received)"
-  "*a copy of another epoch*")
-mutant(older_state_replaces_a_newer unit_handoff cluster/handoff/partition_host.cpp
-  "if (!r.received || r.received->epoch() < at)" ""
-  "*the newer is kept*")
-mutant(state_goes_when_the_log_is_read_again unit_handoff
-  cluster/handoff/partition_host.cpp
-  "now.stage == stage::running && now.epoch > (*kept)->epoch()"
-  "now.stage == stage::running"
-  "*what the map said before*")
-mutant(state_is_asked_of_an_earlier_life unit_handoff
-  cluster/handoff/kept_state.cpp
-  [==[  sent_to_ = next;
-  taken_by_ = {};]==]
-  "  sent_to_ = next;"
-  "*a move that goes elsewhere*")
-mutant(state_that_cannot_be_read_is_sent unit_handoff
-  cluster/handoff/kept_state.cpp
-  "sent_to_ == next || problem()" "sent_to_ == next"
-  "*saved and cannot be read*")
-mutant(second_kill_is_not_said unit_handoff cluster/handoff/partition_host.cpp
-  "r.killed = false;" ";"
-  "*two actors in a row*")
-mutant(failed_start_is_tried_again_at_once unit_handoff
-  cluster/handoff/partition_host.cpp
-  "!mine(r) || r.has_failed()" "!mine(r)"
-  "*not tried again at its epoch*")
-mutant(running_actor_is_taken_for_the_next unit_handoff
-  cluster/handoff/partition_host_facts.cpp
-  "return r.actor == life::running && r.epoch == now.epoch;"
-  "return r.actor == life::running;"
-  "*ends that one*")
-mutant(actor_is_told_to_stop_twice unit_handoff cluster/handoff/partition_host.cpp
-  [==[
-
-             && r.actor == life::running) {]==]
-  ") {"
-  "*a move that goes elsewhere*")
-mutant(actor_of_an_earlier_epoch_lives_on unit_handoff
-  cluster/handoff/partition_host.cpp
-  "!(mine(r) && now.epoch == r.epoch)" "!mine(r)"
-  "*ends that one*")
-
-# Books and order of a stream.
-mutant(every_return_counts_for_the_stream unit_handoff cluster/handoff/stream.hpp
-  "if (state_ != state::waiting && at == epoch_)\n      done_with("
-  "if (state_ != state::waiting)\n      done_with("
-  test/unit/handoff/stream_test.cpp "*of its own epoch counts*")
-mutant(resumed_stream_trusts_reports unit_handoff cluster/handoff/stream.hpp
-  "unseen_ = route_.open();" ";"
-  test/unit/handoff/stream_test.cpp "*in the next session*")
-mutant(stream_resumes_behind_its_fence unit_handoff cluster/handoff/stream.hpp
-  "(fence_owed_ && epoch_ == last_)" "false"
-  test/unit/handoff/stream_test.cpp "*may be answered*")
-mutant(back_at_once_goes_last unit_handoff cluster/handoff/stream.hpp
-  "returned_.push_front(std::move(*back));"
-  "returned_.push_back(std::move(*back));"
-  test/unit/handoff/stream_test.cpp "*still the first to go*")
-mutant(back_at_once_is_not_settled unit_handoff cluster/handoff/stream.hpp
-  [==[    --under_way_;
-    if (!back)]==]
-  "    if (!back)"
-  test/unit/handoff/stream_test.cpp "*came back at once as settled*")
-mutant(stream_begins_with_old_books unit_handoff cluster/handoff/stream.hpp
-  [==[    under_way_ = bytes_ = 0;
-    unseen_]==]
-  "    unseen_"
-  test/unit/handoff/stream_test.cpp "*begins with empty books*")
-mutant(what_is_sent_stays_charged unit_handoff cluster/handoff/stream.hpp
-  [==[      auto msg = queue.pop_front();
-      if (charged)
-        port.unhold(msg);]==]
-  "      auto msg = queue.pop_front();"
-  test/unit/handoff/stream_test.cpp "*charged until it is sent*")
-mutant(what_expires_stays_charged unit_handoff cluster/handoff/stream.hpp
-  [==[        continue;
-      }
-      if (charged)
-        port.unhold(msg);]==]
-  [==[        continue;
-      }]==]
-  test/unit/handoff/stream_test.cpp "*charged until it is sent*")
-mutant(what_came_back_never_expires unit_handoff cluster/handoff/stream.hpp
-  [==[    drop_if(returned_, which, why, port, false);
-]==]
-  ""
-  test/unit/handoff/stream_test.cpp "*expires like what waits*")
-mutant(older_map_is_believed unit_handoff cluster/handoff/stream.hpp
-  [==[    if (next.version <= route_.version)
-      return;
-]==]
-  ""
-  test/unit/handoff/stream_test.cpp "*a map that is older*")
-mutant(epoch_of_an_earlier_stream_is_enough unit_handoff cluster/handoff/stream.hpp
-  [==[    last_ = std::max(last_, epoch_);
-    under_way_]==]
-  "    under_way_"
-  test/unit/handoff/stream_test.cpp "*epoch of an earlier one*")
-mutant(loss_of_an_owner_voids_the_next unit_handoff cluster/handoff/stream.hpp
-  "if (route_.owner == owner_ && route_" "if (route_"
-  test/unit/handoff/stream_test.cpp "*is not that of the next*")
-mutant(fence_of_another_epoch_waits unit_handoff cluster/handoff/intake.hpp
-  "if (f.epoch != epoch_ || state_" "if (state_"
-  test/unit/handoff/intake_test.cpp "*fence of another epoch*")
-mutant(second_marker unit_handoff cluster/handoff/intake.hpp
-  [==[    if (state_ != state::open)
-      return;
-]==]
-  ""
-  test/unit/handoff/intake_test.cpp "*one marker*")
-mutant(fence_in_the_mailbox_is_dropped unit_handoff cluster/handoff/intake.hpp
-  "        port.answer(*f);" "        ;"
-  test/unit/handoff/intake_test.cpp "*one marker*")
 
 # What a node tells, and whom it hears.
 mutant(routes_before_it_is_up unit_node cluster/node/map_applier.cpp
-  "if (routing_ || !node_.joined())" "if (routing_)"
+  "unreadable_ || !node_.joined())" "unreadable_)"
   "*before the map shows the node up*")
 mutant(routes_of_the_past unit_node cluster/node/map_applier.cpp
   [==[    if (routing_)
@@ -996,7 +856,7 @@ mutant(damaged_hello_is_believed unit_link cluster/link/sums.cpp
 mutant(runs_outgrow_blocks unit_link cluster/link/outbox.cpp
   "x.takes(bytes)" "true" "*many small frames*")
 mutant(links_have_no_sums unit_link runtime/link/connection.cpp
-  "!seal_ && protocol >= protocol_of_sums" "false" "fault: what is damaged*")
+  "!seal_;" "false;" "fault: what is damaged*")
 mutant(cleaning_ends_at_damage unit_events runtime/log/event_log_compaction.cpp
   "!read && read.error().code != errc::corrupt" "!read" "*cleaning waits until*")
 mutant(damaged_file_stays unit_events runtime/log/event_log_compaction.cpp

@@ -137,7 +137,7 @@ mutant(entity_message_overtakes_its_queue sim_entity cluster/entity/execution/ou
   "enters && earlier.count == 0" "enters" ${random})
 mutant(entity_overtaken_call_keeps_its_number sim_entity cluster/entity/caller/channel.cpp
   "(*i)->number > highest_" "true" "*calls overtake*")
-# INV-SPLIT-5, from map level 15 on
+# INV-SPLIT-5
 mutant(split_renumbers_shared_messages sim_entity cluster/entity/splits/splitter.cpp
   "entry.to.partition, entry.origin);" "entry.to.partition);" "*undeliverable messages*")
 # INV-SPLIT-9
@@ -195,7 +195,7 @@ mutant(mirror_versions_ignore_the_time sim_entity cluster/entity/store/view_tabl
   "1000 * now.time_since_epoch().count()" "0" ${views})
 # INV-VIEW-8
 mutant(mirror_refuses_rows_in_an_outage sim_entity cluster/entity/views/mirror_run.cpp
-  "is_current && is_refusal && sets_apart()" "is_current" "*many refused rows*")
+  "is_current && is_refusal" "is_current" "*many refused rows*")
 # INV-VIEW-9
 mutant(mirror_forgets_unknown_fields sim_operator cluster/entity/views/mirror_sender.cpp
   "added.resend_from.emplace();" ";" "*knows all its fields*")

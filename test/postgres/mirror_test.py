@@ -161,7 +161,7 @@ class Mirror(MirrorCase):
         before = self.rows()
         self.put("k1", text="other")
         self.ctl("views", "row", "--rebuild", "copy")
-        self.eventually(lambda: "belongs to another mirror" in self.health())
+        self.eventually(lambda: "to another mirror" in self.health())
         self.assertEqual(self.rows(), before)
         self.ctl("views", "row", "--rebuild", "copy", "--take-over", "--wait")
         self.assertEqual(self.rows()["k1"], {"text": "other"})

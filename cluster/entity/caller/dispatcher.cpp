@@ -121,7 +121,6 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
   batches.reserve(ready_.size());
   auto first_batch = last_batch_ + 1;
   std::size_t paced_items = 0;
-  bool is_impatient = directory_.takes_impatient_batches();
   bool with_deadlines = directory_.takes_deadlines();
   for (auto* to : ready_) {
     if (!to->queue.can_send())
@@ -134,11 +133,11 @@ auto dispatcher::take_batches(moment now) -> std::vector<batch> {
     auto items = to->is_paced() ? to->queue.items_in_flight() : 0;
     in_flight_.emplace_hint(in_flight_.end(), to->batch_id, flight{to, items});
     paced_items += items;
-    batches.push_back(
-        {to->batch_id, to->region, to->partition, std::move(bytes),
-         is_impatient && to->has_durable_calls && to->queue.can_reorder()
-             ? request_kind::impatient_batch
-             : request_kind::batch});
+    batches.push_back({to->batch_id, to->region, to->partition,
+                       std::move(bytes),
+                       to->has_durable_calls && to->queue.can_reorder()
+                           ? request_kind::impatient_batch
+                           : request_kind::batch});
   }
   ready_.clear();
   waves_.sent(now.steady, first_batch, paced_items);

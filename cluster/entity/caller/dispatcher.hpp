@@ -29,7 +29,6 @@ public:
     /// Its count is 0 if the region is unknown.
     virtual key_layout layout_of(std::string_view region) = 0;
     virtual bool is_durable(std::string_view /*region*/) { return false; }
-    virtual bool takes_impatient_batches() { return false; }
     virtual bool takes_deadlines() { return true; }
     /// The partition will not serve again before this node has restarted.
     virtual bool is_blocked_by_restart(std::string_view, partition_id) {

@@ -29,8 +29,6 @@ private:
   void ask_nodes() {
     if (has_ended_)
       return;
-    if (!node_->supports_views())
-      return meet_obstacle(std::string{views_need_level});
     auto layout = port_.layout();
     query_.set_base(layout.base);
     query_.set_count(layout.count);

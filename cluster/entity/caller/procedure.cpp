@@ -69,9 +69,7 @@ public:
     if (is_builtin(request_) || (request_.is_read_only && depth_ == 0))
       request_.idempotency_key.clear();
     if (depth_ > 0 || request_.idempotency_key.empty())
-      return run({.type = environment_.supports_undo()
-                              ? claim_reply_type(environment_.cluster_release())
-                              : ""});
+      return run({.type = claim_reply_type(environment_.cluster_release())});
     send({.kind = item_kind::control,
           .region = request_.region,
           .key = request_.key,
@@ -112,13 +110,7 @@ public:
 
   errc start(call&& inner) override {
     if (inner.to == calls::receiver::effect)
-      throw impossible_call{"only a job can await an effect, and only from map "
-                            "level 16 on"};
-    if (inner.type == saga_type && request_.avoids_undo
-        && !environment_.supports_undo())
-      throw impossible_call{
-          "a transaction of more than 16 entities needs map level 16: upgrade "
-          "all nodes, then run troupectl upgrade finish"};
+      throw impossible_call{"only a job can await an effect"};
     adopt(inner);
     inner.avoids_undo = request_.avoids_undo;
     inner.release = request_.release;

@@ -35,10 +35,6 @@ public:
   /// Sends one request outside the channels, without retries.
   virtual void ask(std::string_view region, partition_id partition,
                    request_kind kind, std::string bytes, completion done) = 0;
-  /// All nodes know `map_level_queues`.
-  virtual bool supports_views() { return true; }
-  /// All nodes know `map_level_undo`.
-  virtual bool supports_undo() { return true; }
   /// The lowest release number among the members.
   virtual std::uint32_t cluster_release() { return 0; }
   /// No request can succeed any more, and `after` does not wait.

@@ -170,7 +170,7 @@ private:
     for (auto& [name, fires_at] : timer_table::decode_names(names)) {
       if (name < first_name)
         continue;
-      if (bytes_ >= value_bytes_max && data_.has(capability::timer_pages)) {
+      if (bytes_ >= value_bytes_max) {
         page.set_next(joined_fields('4', key, name));
         return false;
       }

@@ -242,10 +242,6 @@ control_reply change_pending(host_parts& host, const batch_item& call) {
     page = pending_walk{host, request->pending()}.run(request->from());
   } else if (action == command::ACTION_PAUSE
              || action == command::ACTION_RESUME) {
-    if (!host.data.has(capability::pauses))
-      return {errc::wrong_state,
-              "pauses need map level 15: upgrade all nodes, then run troupectl "
-              "upgrade finish"};
     auto next = host.data.pauses();
     if (action == command::ACTION_RESUME)
       next.resume(filter);

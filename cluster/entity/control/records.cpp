@@ -42,8 +42,7 @@ control_reply import_record(host_parts& host, const batch_item& call) {
 // The host records the reply under the call's idempotency key.
 control_reply claim_key(host_parts& host, const batch_item&) {
   control_reply reply;
-  if (host.data.has(capability::undo))
-    reply.type = claim_reply_type(host.context.release);
+  reply.type = claim_reply_type(host.context.release);
   return reply;
 }
 

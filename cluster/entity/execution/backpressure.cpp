@@ -13,7 +13,6 @@ constexpr char remote_type = 'p'; // in one partition
 constexpr char own_inboxes = 'i';
 constexpr char own_queue = 'q';
 constexpr char own_target = 't'; // all queues for it
-constexpr char own_window = 'w'; // before the queues are paged
 
 constexpr std::chrono::seconds mark_lifetime{10};
 
@@ -52,8 +51,6 @@ void keep_higher(pressure& highest, pressure other, std::uint8_t distance = 0) {
 
 bool backpressure::is_calm() {
   auto bytes = data_.queues().empty() ? 0 : data_.queues().total_of().bytes;
-  if (!data_.has(capability::paged_queues))
-    bytes += data_.window().memory();
   return marks_.empty() && bytes < data_.backlog_bytes_max();
 }
 
@@ -103,13 +100,10 @@ pressure backpressure::of_backlog(std::string_view backlog) {
                 1);
     return out;
   }
-  if (backlog[0] == own_target || backlog[0] == own_window) {
+  if (backlog[0] == own_target) {
     auto to = destination::from(detail);
     queue_id like{{}, kind_of(to), to};
-    return backlog[0] == own_target
-               ? of_target(like, queues.total_like(like).bytes, target_limit())
-               : of_target(like, data_.window().bytes_for(to),
-                           data_.backlog_bytes_max());
+    return of_target(like, queues.total_like(like).bytes, target_limit());
   }
   auto found = marks_.find(backlog);
   if (found == marks_.end())
@@ -138,9 +132,7 @@ auto backpressure::check(std::string_view sender,
       consider(key_backlog(to, entry.key));
       consider(type_backlog(entry));
     }
-    consider(data_.has(capability::paged_queues)
-                 ? own_queue + queue_for(sender, entry).text()
-                 : own_window + to.text());
+    consider(own_queue + queue_for(sender, entry).text());
     if (to.is_performed() || !data_.window().has_room(to, flow_of(sender)))
       consider(own_target + to.text());
     if (auto* declared = context_.type.find_effect(entry.type);

@@ -211,7 +211,7 @@ void change_set::send(target_kind kind, std::string_view target,
     throw std::logic_error{"cannot send to '" + std::string{target}
                            + "': this node knows no such region or outlet"};
   add_output(to_key, payload);
-  if (type == job_type && data_.has(capability::journals))
+  if (type == job_type)
     kind = target_kind::job;
   sends_.push_back({{},
                     {kind, *partition, std::string{target}},

@@ -42,7 +42,7 @@ void executor::commit() {
                 "[INV-TX-3] a held entity is used");
   current_.commit(firing_.empty() ? ++context_.last_timer_seed
                                   : seed_after(firing_));
-  if (!firing_.empty() && data_.has(capability::timer_seeds))
+  if (!firing_.empty())
     name_external_entries(type_.name, firing_, current_.sends());
   if (!current_.sends().empty())
     outbox_.send(current_.key, current_.sends());

@@ -12,8 +12,6 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait,
                 "[INV-TX-5] a message of a transaction enters an inbox");
   auto& budget = context_.budget;
   auto inbox = data_.queues().inbox_of(message.key);
-  // Resident inboxes would fill memory.
-  others_wait = others_wait && data_.has(capability::paged_queues);
   bool is_bulk = others_wait && budget.has_used_share(message.flow);
   executor::verdict result;
   if (!inbox && !is_bulk && !data_.holds().has(message.key)

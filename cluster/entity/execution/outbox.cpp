@@ -63,7 +63,7 @@ queue_item outbox::to_item(outgoing entry) {
 
 void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
   auto& queues = data_.queues();
-  auto flow = data_.has(capability::pressure_details) ? flow_of(sender) : 0;
+  auto flow = flow_of(sender);
   text_map<queue> used;
   auto queue_of = [&](const outgoing& entry) -> queue& {
     auto id = queue_for(sender, entry);
@@ -85,8 +85,7 @@ void outbox::send(std::string_view sender, std::vector<outgoing>& entries) {
     }
     bool is_effect = entry.to.kind == target_kind::effect;
     bool enters = may_enter(sender, entry);
-    if (!data_.has(capability::paged_queues)
-        || (enters && (is_effect || (queues.empty() && used.empty())))) {
+    if (enters && (is_effect || (queues.empty() && used.empty()))) {
       enqueue(std::move(entry));
       continue;
     }

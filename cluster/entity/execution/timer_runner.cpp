@@ -81,9 +81,6 @@ void timer_runner::fire(const named_timer& due) {
 }
 
 void timer_runner::set_aside(const named_timer& due, const std::string& line) {
-  if (!data_.has(capability::paged_queues))
-    return data_.timers().put(due.key, due.name, due.value,
-                              context_.now.wall + std::chrono::seconds{1});
   data_.timers().put(due.key, due.name, due.value, end_of_time);
   auto& queues = data_.queues();
   auto waiting = queues.get({due.key, queue_kind::timers, {.name = line}});

@@ -126,8 +126,7 @@ struct item_result {
 
   status state = status::final;
   outcome result{};
-  /// Of a message: the parts of a `pressure`. Only the level is sent without
-  /// `capability::pressure_details`.
+  /// Of a message: the parts of a `pressure`.
   std::uint8_t pressure = 0;
   bool is_wide = false;
   std::string_view cause{};

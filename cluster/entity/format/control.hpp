@@ -20,8 +20,7 @@ inline constexpr std::string_view scrub_type = "troupe.proto.ScrubReplies";
 inline constexpr std::string_view list_quoted_type = "troupe.ListQuoted";
 /// Has no payload. The reply is empty if the entity has no state.
 inline constexpr std::string_view has_state_type = "troupe.HasState";
-/// These two take a ScanEntities with a PendingCommand. Earlier releases refuse
-/// them, instead of listing keys.
+/// These two take a ScanEntities with a PendingCommand.
 inline constexpr std::string_view read_pending_type = "troupe.ReadPending";
 inline constexpr std::string_view change_pending_type = "troupe.ChangePending";
 inline constexpr std::string_view resolve_hold_type =
@@ -34,8 +33,7 @@ inline constexpr std::string_view read_map_type = "troupe.proto.ReadMap";
 inline constexpr std::string_view read_views_type = "troupe.ReadViews";
 inline constexpr std::string_view change_views_type =
     "troupe.proto.ViewCommand";
-/// Takes a ViewCommand for a mirror, which earlier releases would take for a
-/// drop.
+/// Takes a ViewCommand for a mirror.
 inline constexpr std::string_view change_mirror_type = "troupe.ChangeMirror";
 /// Only for `start_find`.
 inline constexpr std::string_view find_type = "troupe.v1.Find";

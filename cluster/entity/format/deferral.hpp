@@ -32,7 +32,7 @@ struct ticket {
 };
 
 /// In a poll, this follows the id of a result that the node has received, and
-/// will not ask for again. Earlier releases take it for an unknown id.
+/// will not ask for again.
 inline constexpr char confirmation_mark = '!';
 
 /// A deferred call without an idempotency key gets one with this prefix.

@@ -8,7 +8,7 @@ namespace troupe::entities {
 enum class request_kind : std::uint8_t {
   batch = 1, // calls and messages; see batch.hpp
   /// Calls that have certainly not run. The reply may name keys whose records
-  /// are still being read, instead of waiting for them. From map level 16 on.
+  /// are still being read, instead of waiting for them.
   impatient_batch = 2,
   read_ahead = 3, // a batch whose records are to be read, and that does not run
   watch = 128,    // a WatchPoll

@@ -10,20 +10,20 @@
 /// writes the table. The cursors of splits store positions in this list, so a
 /// new row goes last.
 #define TROUPE_PAGED_TABLES(ROW)                                               \
-  ROW(states, 'E', entity, level_14)                                           \
-  ROW(timer_names, 'N', entity, level_14)                                      \
-  ROW(timers, 'T', time_and_field, level_14)                                   \
-  ROW(recorded, 'I', hash, level_14)                                           \
-  ROW(expiries, 'X', time_and_hash, level_14)                                  \
-  ROW(maps, 'L', entity, level_14)                                             \
-  ROW(map_entries, 'K', field, level_14)                                       \
-  ROW(queues, 'H', field, level_15)                                            \
-  ROW(queue_items, 'U', field, level_15)                                       \
-  ROW(lines, 'W', line_time_and_field, level_15)                               \
-  ROW(reply_usage, 'R', hash, level_15)                                        \
-  ROW(clients, 'C', no_entity, level_14)                                       \
-  ROW(views, 'V', suffix, level_15)                                            \
-  ROW(holds, 'G', entity, level_15)                                            \
+  ROW(states, 'E', entity, level_16)                                           \
+  ROW(timer_names, 'N', entity, level_16)                                      \
+  ROW(timers, 'T', time_and_field, level_16)                                   \
+  ROW(recorded, 'I', hash, level_16)                                           \
+  ROW(expiries, 'X', time_and_hash, level_16)                                  \
+  ROW(maps, 'L', entity, level_16)                                             \
+  ROW(map_entries, 'K', field, level_16)                                       \
+  ROW(queues, 'H', field, level_16)                                            \
+  ROW(queue_items, 'U', field, level_16)                                       \
+  ROW(lines, 'W', line_time_and_field, level_16)                               \
+  ROW(reply_usage, 'R', hash, level_16)                                        \
+  ROW(clients, 'C', no_entity, level_16)                                       \
+  ROW(views, 'V', suffix, level_16)                                            \
+  ROW(holds, 'G', entity, level_16)                                            \
   ROW(journals, 'J', field, level_16)                                          \
   ROW(receipts, 'D', field, level_16)                                          \
   ROW(commits, 'F', no_entity, level_17)
@@ -36,7 +36,7 @@ enum class table : std::uint8_t {
   TROUPE_PAGED_TABLES(TROUPE_ROW)
 #undef TROUPE_ROW
   // Resident: an owner loads all records.
-  parked = 'Q', // see `resident_inboxes`
+  old_inboxes = 'Q', // only read; see duties/upgrade.cpp
   outbox = 'O',
   sources = 'S',
   meta = 'M',
@@ -73,7 +73,7 @@ inline constexpr std::array paged_tables{
     TROUPE_PAGED_TABLES(TROUPE_ROW)
 #undef TROUPE_ROW
 };
-inline constexpr std::array resident_tables{table::meta, table::parked,
+inline constexpr std::array resident_tables{table::meta, table::old_inboxes,
                                             table::outbox, table::sources};
 
 /// The index in `paged_tables`, or their number if the table is not paged.

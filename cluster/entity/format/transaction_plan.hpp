@@ -17,8 +17,7 @@ namespace troupe::entities {
 /// A control call to the first entity, with a `transaction_plan`. Its reply is
 /// a list of `step_reply`.
 inline constexpr std::string_view atomic_type = "troupe/atomically";
-/// The same for a plan that has steps with an undo, which earlier releases
-/// cannot read.
+/// The same for a plan that has steps with an undo.
 inline constexpr std::string_view saga_type = "troupe/saga";
 /// To the next entity, with a `transaction_plan`.
 inline constexpr std::string_view prepare_type = "troupe/prepare";

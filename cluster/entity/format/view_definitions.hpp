@@ -10,10 +10,6 @@
 
 namespace troupe::entities {
 
-inline constexpr std::string_view views_need_level =
-    "indexes, mirrors and migrations need map level 15: upgrade all nodes, "
-    "then run troupectl upgrade finish";
-
 // Turns declarations and queries into their stored forms. For a mistake, these
 // functions throw `std::invalid_argument` with a text for users.
 

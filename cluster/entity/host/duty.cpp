@@ -7,7 +7,7 @@ duty_list::duty_list(host_parts& host) : host_(host) {
 #define DUTY(name, ...)                                                        \
   duty name(host_parts&);                                                      \
   all_.emplace_back(name(host), duty_rules{__VA_ARGS__})
-  DUTY(upgrade_inboxes, .needs_keys = false, .is_exclusive = true);
+  DUTY(convert_inboxes, .needs_keys = false, .is_exclusive = true);
   DUTY(run_queues_and_timers);
   DUTY(evict_idle_jobs, .writes = false);
   DUTY(survey_pending_work, .writes = false);

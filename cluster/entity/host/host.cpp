@@ -301,9 +301,7 @@ item_result host::receive_message(const batch_item& item, bool others_wait) {
   reported_ = parts_.limiter.of_message(item.key, item.type);
   return {.pressure = reported_.level,
           .is_wide = reported_.is_wide,
-          .cause = data_.has(capability::pressure_details)
-                       ? reported_.cause
-                       : std::string_view{}};
+          .cause = reported_.cause};
 }
 
 item_result host::receive_call(const batch_item& item,

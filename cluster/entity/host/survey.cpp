@@ -89,7 +89,7 @@ void survey::add_jobs(queue& one) {
   add(one.id, one.count, one.bytes, first.since, true);
   auto since_of = [this](bool is_paused) {
     auto& known = idle_jobs_[is_paused];
-    return known ? known->progressed_at : wall_time::max();
+    return known ? known->rank() : wall_time::max();
   };
   bool is_paused =
       data_.pauses().stops(one.id.kind, one.id.key, one.id.to.name);
@@ -97,7 +97,7 @@ void survey::add_jobs(queue& one) {
   if (!job)
     return;
   is_paused = is_paused || job_calls_.is_paused(job->waits_for, one.id.key);
-  if (job->progressed_at < since_of(is_paused))
+  if (job->rank() < since_of(is_paused))
     idle_jobs_[is_paused] = std::move(job);
 }
 

@@ -38,8 +38,9 @@ std::string wait_of(host_context& context, const call_sender& sender,
                       == receiver_state::stopped
                   ? ", which is not running"
                   : ", which has not taken earlier calls yet");
-  if (job.awaits_acceptance())
-    return "a rollback, or --accept-changes";
+  if (job.has_changed())
+    return std::string{"the release in which it began"}
+           + (job.awaits_acceptance() ? ", or --accept-changes" : "");
   if (job.retry_at > context.clock && !job.is_given_up)
     return "retry " + std::to_string(job.retries);
   return job.open > 0 || !sender.requests_of(job.name).empty() ? "a reply"
@@ -98,6 +99,7 @@ proto::EntityDetails::Item describe_job(host_context& context,
   progress.set_finished_count(job.finished);
   progress.set_waits_for(wait_of(context, sender, job));
   progress.set_error(job.error);
+  progress.set_has_changed(job.has_changed());
   progress.set_error_region(job.error_region);
   add_finished(jobs, job, std::min(bytes_max, reply_bytes_max), progress);
   add_open(context.data, sender, job, progress);

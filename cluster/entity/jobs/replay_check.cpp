@@ -67,7 +67,7 @@ auto replay_check::missing(const call_name& call, job_change kind) const
 auto replay_check::sent(call_id id, const call_name& call,
                         call_origin origin) const -> result {
   if (!run_.has_asked(id))
-    return missing(call, job_change::none);
+    return missing(call, job_change::sent_call);
   if (!has_same_payload(run_.call_of(id), origin))
     return other_payload(call);
   return std::nullopt;

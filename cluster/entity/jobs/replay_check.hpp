@@ -22,7 +22,7 @@ class replay_check {
 public:
   struct difference {
     std::string text;
-    job_change kind; // none: some reply in the journal would find no call
+    job_change kind;
   };
   using result = std::optional<difference>;
 

@@ -12,7 +12,7 @@ namespace troupe::entities {
 namespace {
 
 // The types of transfers, which are stored.
-constexpr std::string_view begin_transfer = "begin";     // a `format_text`
+constexpr std::string_view begin_transfer = "begin";     // the format's digit
 constexpr std::string_view records_transfer = "records"; // a list of writes
 constexpr std::string_view window_transfer =
     "effect"; // any entry of the window
@@ -24,11 +24,7 @@ bool is_finished(const table_cursor& at) {
   return at.table == split_state::finished;
 }
 
-// The formats since level 14, as a digit. Level 14 itself has none.
-std::string format_text(partition_format format) {
-  auto count = static_cast<int>(format) - 14;
-  return count > 0 ? std::string{static_cast<char>('0' + count)} : "";
-}
+constexpr int format_digit_offset = '2' - 16;
 
 struct page_budget {
   std::size_t records;
@@ -129,8 +125,7 @@ bool splitter::moves(std::uint64_t hash) const {
 
 // Both halves need all cursors. [INV-SPLIT-4]
 bool splitter::is_copied(table in, std::string_view key) const {
-  return has_entities(in) ? moves(entity_hash(in, key))
-                          : data_.has(capability::copied_cursors);
+  return !has_entities(in) || moves(entity_hash(in, key));
 }
 
 destination splitter::to_child() const {
@@ -153,6 +148,14 @@ void splitter::add(table in, std::string_view key, record_value value) {
     collected_.erase(in, key);
   if (collected_.size() >= batch_bytes_max)
     send(records_transfer, collected_.take());
+}
+
+bool splitter::add_to_seal(std::string_view entity, table in,
+                           std::string_view key, std::string_view value) {
+  if (!is_switching() || !is_copying() || !moves(hash_of(entity)))
+    return false;
+  add(in, key, value);
+  return true;
 }
 
 sequence splitter::send(std::string_view type, std::string payload) {
@@ -181,7 +184,9 @@ void splitter::begin_copy() {
   state_.attempt = growth_.attempt;
   state_.copy = {};
   sealed_ = {};
-  send(begin_transfer, format_text(data_.format()));
+  send(begin_transfer,
+       std::string(1, static_cast<char>(std::to_underlying(data_.format())
+                                        + format_digit_offset)));
   watch_changes();
 }
 
@@ -233,8 +238,16 @@ void splitter::work() {
     state_.mark = send(records_transfer, collected_.take());
 }
 
-// Effects promise no order. Without a shared window, the child must wait for
-// the delivery of all other entries.
+// The child would overtake a message that the seal has left behind. Only a seal
+// of format 14 leaves any. Effects promise no order. [INV-SPLIT-5]
+bool splitter::must_arrive_first(const outgoing& entry) const {
+  if (entry.to.kind == target_kind::child)
+    return true;
+  return is_sealed() && entry.to.kind != target_kind::effect
+         && (context_.is_numbered(entry) ? entry.number > state_.last_shared
+                                         : moves(hash_of(entry.sender)));
+}
+
 bool splitter::is_ready() const {
   bool is_complete = growth_.phase == split_phase::copying && is_copying()
                      && is_finished(state_.copy)
@@ -242,34 +255,12 @@ bool splitter::is_ready() const {
   if (!is_parent() || !(is_complete || is_sealed()))
     return false;
   auto& entries = data_.window().entries();
-  return std::all_of(entries.begin(), entries.upper_bound(state_.mark),
-                     [this](auto& one) { // [INV-SPLIT-5]
-                       auto kind = one.second->to.kind;
-                       return data_.has(capability::shared_window)
-                                  ? kind != target_kind::child
-                                  : kind == target_kind::effect;
-                     });
+  return std::none_of(
+      entries.begin(), entries.upper_bound(state_.mark),
+      [this](auto& one) { return must_arrive_first(*one.second); });
 }
 
-// -- the seal: these three return whether they have finished ------------------
-
-// Paged inboxes are part of the copy instead.
-bool splitter::move_parked() {
-  page_budget page{limits_.page_records};
-  data_.resident().each(
-      sealed_.inbox, [&](queue& inbox, const queue_item& item) {
-        sealed_.inbox = inbox.id.text();
-        if (!moves(hash_of(inbox.id.key)))
-          return true;
-        write_list one{true};
-        one.put_parked(inbox.id.key, item);
-        each_write(one.take(), [this](auto... write) { add(write...); });
-        data_.queues().remove(inbox, item);
-        data_.queues().save(inbox);
-        return page.spend(item.bytes);
-      });
-  return page.has_room();
-}
+// -- the seal: these two return whether they have finished --------------------
 
 // Effects and outlet messages follow their entities, and keep their ids. Both
 // halves send all other messages, under their first numbers, so the child's
@@ -285,8 +276,6 @@ bool splitter::pass_on_window() {
     auto kind = entry->to.kind;
     bool is_shared = context_.is_numbered(*entry);
     if (kind == target_kind::child
-        || (kind != target_kind::effect
-            && !data_.has(capability::shared_window))
         || (!is_shared && !moves(hash_of(entry->sender))))
       continue;
     if (!entry->queued_at) // otherwise the copy has it
@@ -303,19 +292,6 @@ bool splitter::pass_on_window() {
       outbox_.withdraw(entry->number);
     page.spend(entry->bytes());
   }
-  return page.has_room();
-}
-
-// Paged cursors are part of the copy instead. [INV-SPLIT-4]
-bool splitter::copy_client_cursors() {
-  page_budget page{limits_.page_records};
-  if (!data_.has(capability::copied_cursors))
-    data_.clients().cursors.scan(std::string{sealed_.client}, {},
-                                 [&](auto id, auto cursor) {
-                                   add(table::clients, id, cursor);
-                                   sealed_.client.assign(id).push_back('\0');
-                                   return page.spend(cursor.size());
-                                 });
   return page.has_room();
 }
 
@@ -339,8 +315,7 @@ bool splitter::copy_topics() {
 void splitter::seal() {
   TROUPE_ASSERT(growth_.phase == split_phase::switching,
                 "[INV-SPLIT-3] keys are given up before the map has switched");
-  if (!move_parked() || !pass_on_window() || !copy_client_cursors()
-      || !copy_topics())
+  if (!pass_on_window() || !copy_topics())
     return;
   write_list cursors{true};
   data_.copy_cursors(cursors); // [INV-SPLIT-4]
@@ -387,11 +362,10 @@ bool splitter::receive(const batch_item& transfer) {
     data_.writes().touch();
     state_.child = 0;
     if (!payload.empty())
-      data_.upgrade_to(newest_format_at(14 + (payload[0] - '0')));
-    bool has_cursors =
-        data_.has(capability::copied_cursors) && !data_.clients().empty();
+      data_.upgrade_to(newest_format_at(payload[0] - format_digit_offset));
     // An earlier copy may have records that the parent has erased since.
-    if ((data_.bytes() > 0 || has_cursors) && is_finished(state_.purge))
+    if ((data_.bytes() > 0 || !data_.clients().empty())
+        && is_finished(state_.purge))
       state_.purge = {};
     if (!is_finished(state_.purge))
       return false; // [INV-SPLIT-6]
@@ -404,8 +378,7 @@ bool splitter::receive(const batch_item& transfer) {
     set_modulus(modulus);
     if (auto* table = context_.environment.topic_table)
       table->load_pieces(topic_bytes);
-    if (data_.has(capability::journals)) // as any new owner [INV-JOB-5]
-      data_.retry_lead += retry_delay_max;
+    data_.retry_lead += retry_delay_max; // as any new owner [INV-JOB-5]
   } else if (state_.child != partition_ || payload.empty()) {
     // Without the beginning, which it has lost, the records are incomplete.
   } else if (transfer.type == topics_transfer) {

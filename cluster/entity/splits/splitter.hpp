@@ -60,6 +60,10 @@ public:
   bool has_work() const;
   /// Does a page of the work. It must be able to write.
   void work();
+  /// Sends a record of this entity to the child, if the entity is being given
+  /// up. Returns whether it is.
+  bool add_to_seal(std::string_view entity, table in, std::string_view key,
+                   std::string_view value);
   /// Ends a step: puts the collected changes into the outbox.
   void flush();
   /// The parent waits for acknowledgements.
@@ -80,6 +84,7 @@ private:
   destination to_child() const;
   std::size_t backlog() const { return data_.window().bytes_for(to_child()); }
   bool has_copy_work() const;
+  bool must_arrive_first(const outgoing& entry) const;
 
   void set_modulus(std::uint32_t modulus);
   void watch_changes();
@@ -87,9 +92,7 @@ private:
   void add(table in, std::string_view key, record_value value);
   sequence send(std::string_view type, std::string payload);
   void seal();
-  bool move_parked();
   bool pass_on_window();
-  bool copy_client_cursors();
   bool copy_topics();
   void purge_page();
   template <class F>
@@ -105,9 +108,7 @@ private:
   write_list collected_{true};
   /// The next owner begins these passes again.
   struct seal_progress {
-    std::string inbox{};
     sequence window{};
-    std::string client{};
     std::optional<std::string> topics{};
     std::size_t topic_bytes = 0; // that are sent
   } sealed_;

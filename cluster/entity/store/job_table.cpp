@@ -202,9 +202,8 @@ std::optional<job_state>
 job_table::stalled_in(queue& jobs, const queue_item& first, wall_time before) {
   std::optional<job_state> found;
   auto consider = [&](const std::string& id) {
-    if (auto job = find({jobs.id.key, id});
-        job && job->progressed_at < before) {
-      before = job->progressed_at;
+    if (auto job = find({jobs.id.key, id}); job && job->rank() < before) {
+      before = job->rank();
       found = std::move(job);
     }
   };

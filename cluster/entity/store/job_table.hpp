@@ -52,13 +52,13 @@ struct finished_job_call {
   call_origin origin{};
 };
 
-/// How a replay differs from its journal, if an operator can accept that. The
-/// numbers are stored.
+/// How a replay differs from its journal. The numbers are stored.
 enum class job_change : std::uint8_t {
   none = 0,
   payload = 1,
   call = 2, // it lacks one that the job has been waiting for
   accepted_call = 3,
+  sent_call = 4, // it lacks one that has left, which nobody can accept
 };
 
 /// A copy of the first record of a job's journal.
@@ -94,6 +94,12 @@ struct job_state {
   job_change change = job_change::none;
   std::uint32_t accepted_executable = 0; // it may send other payloads
 
+  bool has_changed() const {
+    return awaits_acceptance()
+           || (!is_given_up && change == job_change::sent_call);
+  }
+  /// The lowest is reported first.
+  wall_time rank() const { return has_changed() ? wall_time{} : progressed_at; }
   bool awaits_acceptance() const {
     return !is_given_up
            && (change == job_change::payload || change == job_change::call);

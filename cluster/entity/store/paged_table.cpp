@@ -146,9 +146,7 @@ void paged_table::replace_sized(std::string_view key,
   if (letter_ == table::states && context_.census.covers(key))
     context_.census.count += value.has_value() - before.has_value();
   if (value)
-    context_.writes.put_record(
-        letter_, key, *value,
-        !before && context_.format >= capability::creation_marks);
+    context_.writes.put_record(letter_, key, *value, !before);
   else
     context_.writes.erase(letter_, key);
   replay(key, value);

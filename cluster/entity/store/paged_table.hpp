@@ -36,7 +36,7 @@ struct table_context {
   /// If set, sees each change of a paged record.
   std::function<void(table, std::string_view, record_value)> observer{};
   work_counts counts{};
-  partition_format format = partition_format::level_14; // in `table::meta`
+  partition_format format = partition_format::oldest; // in `table::meta`
   std::uint64_t insertions = 0; // of paged records of entities
   state_census census{};        // stored in `table::meta`
   std::size_t cache_bytes = 0;  // of all paged tables

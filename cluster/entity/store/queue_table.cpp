@@ -73,11 +73,8 @@ std::string_view take_line(std::string_view& place) {
 } // namespace
 
 queue_table::queue_table(paged_table& queues, paged_table& queue_items,
-                         paged_table& lines, write_list* parked_log)
-    : heads_(queues),
-      items_(queue_items),
-      turns_(lines),
-      parked_log_(parked_log) {
+                         paged_table& lines)
+    : heads_(queues), items_(queue_items), turns_(lines) {
   heads_.on_change = [this](auto key, auto before, auto value) {
     if (value)
       count(decode_queue(key, *value), 1);
@@ -146,8 +143,6 @@ void queue_table::add(queue& to, queue_item item) {
   if (to.count++ == 0 || item.position < to.floor)
     to.floor = item.position;
   to.bytes += item.bytes;
-  if (parked_log_)
-    parked_log_->put_parked(to.id.key, item);
   if (!item.name.empty()) {
     ++to.named_count;
     items_.replace(name_key(to, item.name), std::nullopt,
@@ -162,9 +157,6 @@ void queue_table::remove(queue& from, const queue_item& item) {
   from.bytes -= item.bytes;
   if (item.failures > 0 && item.since == from.failing_since)
     from.failing_since = {}; // the next failures set it again
-  if (parked_log_)
-    parked_log_->erase(table::parked,
-                       joined_fields(from.id.key, item.position.number));
   if (!item.name.empty()) {
     --from.named_count;
     items_.write(name_key(from, item.name), std::nullopt);

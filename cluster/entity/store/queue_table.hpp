@@ -23,9 +23,8 @@ public:
     std::uint64_t parked_items = 0;
   };
 
-  /// With `parked_log`, messages are logged there as `table::parked`.
-  queue_table(paged_table& queues, paged_table& queue_items, paged_table& lines,
-              write_list* parked_log = nullptr);
+  queue_table(paged_table& queues, paged_table& queue_items,
+              paged_table& lines);
 
   /// If set, follows each `save` that changes a queue.
   std::function<void(const queue&)> on_save;
@@ -96,7 +95,6 @@ private:
   paged_table& heads_;
   paged_table& items_;
   paged_table& turns_;
-  write_list* parked_log_;
   text_map<total> totals_;
   text_map<std::string> lines_;
 };

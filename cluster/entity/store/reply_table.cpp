@@ -54,10 +54,8 @@ void reply_table::add(std::string_view id, const recorded_reply& reply) {
     put_fields(bytes, *reply.quoted);
   auto size = bytes.size() + (context_.source ? 70 : 320); // with both keys
   auto grain = limits_.partition_bytes / 16384 + 1;
-  auto counted = static_cast<std::int64_t>(
-      context_.format >= capability::stored_counts
-          ? (size + hash_of(id) % grain) / grain * grain
-          : 0);
+  auto counted =
+      static_cast<std::int64_t>((size + hash_of(id) % grain) / grain * grain);
   replies.replace(id, std::nullopt, bytes);
   expiries.add(reply.expires, id,
                joined_fields(bytes.size(), counted, reply.held_until));

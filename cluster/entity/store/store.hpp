@@ -16,7 +16,6 @@
 #include <troupe/cluster/entity/store/job_table.hpp>
 #include <troupe/cluster/entity/store/outbox_window.hpp>
 #include <troupe/cluster/entity/store/reply_table.hpp>
-#include <troupe/cluster/entity/store/resident_inboxes.hpp>
 #include <troupe/cluster/entity/store/timer_table.hpp>
 #include <troupe/cluster/entity/store/view_table.hpp>
 #include <troupe/cluster/entity/store/watch_table.hpp>
@@ -49,12 +48,12 @@ public:
   /// The size of the paged tables: on disk if they are durable, else in memory.
   std::size_t bytes() const;
   std::size_t bytes_max() const {
-    return has_size_limit() ? limits.partition_bytes : SIZE_MAX;
+    return tables_.source ? SIZE_MAX : limits.partition_bytes;
   }
   /// One key's recorded replies never fill the partition.
   std::size_t reply_quota() const {
-    return has_size_limit() ? bytes_max() - std::min(bytes(), bytes_max())
-                            : limits.partition_bytes / 2;
+    return tables_.source ? limits.partition_bytes / 2
+                          : bytes_max() - std::min(bytes(), bytes_max());
   }
   /// The size of the paged records, as counted when they were written.
   std::uint64_t stored_bytes() const { return tables_.stored_bytes; }
@@ -108,9 +107,6 @@ public:
 
   paged_table& states() { return paged(table::states); }
   const state_census& census() const { return tables_.census; }
-  bool needs_counting() const {
-    return census().uncounted_from && has(capability::stored_counts);
-  }
   /// Advances the census. Its progress is logged with the next write.
   void count_page();
   /// As `paged_table::replace`, and updates the views.
@@ -137,23 +133,16 @@ public:
 
   // -- pending work -----------------------------------------------------------
 
-  resident_inboxes& resident() { return resident_; }
-  /// Resident inboxes are left. Until they have moved, `queues` is incomplete.
-  bool is_upgrading() const {
-    return has(capability::paged_queues) && !resident_.queues.empty();
-  }
+  /// The records of that table. Until they are converted, `queues` is
+  /// incomplete.
+  std::map<std::string, std::string, std::less<>> old_inboxes;
+  bool is_upgrading() const { return !old_inboxes.empty(); }
 
-  queue_table& queues() {
-    return has(capability::paged_queues) ? queues_ : resident_.queues;
-  }
+  queue_table& queues() { return queues_; }
   job_table& jobs() { return jobs_; }
   std::uint64_t next_item_number() { return ++last_item_; }
   /// The limit for one queue of one key.
-  std::size_t backlog_bytes_max() const {
-    return has(capability::paged_queues)
-               ? limits.backlog_bytes
-               : std::min(limits.backlog_bytes, limits_in_memory.backlog_bytes);
-  }
+  std::size_t backlog_bytes_max() const { return limits.backlog_bytes; }
 
   /// Takes an entity out of its timers' lines, unless one of them still waits.
   void forget_waiting_timers(std::string_view key);
@@ -185,9 +174,6 @@ public:
   uptime retry_lead{};
 
 private:
-  bool has_size_limit() const {
-    return !tables_.source || !has(capability::unlimited_size);
-  }
   void put_pauses(write_list& to) const;
   void inherit_pauses(std::string_view bytes);
   std::string meta() const;
@@ -200,7 +186,6 @@ private:
   queue_table queues_{tables_[table::queues], tables_[table::queue_items],
                       tables_[table::lines]};
   job_table jobs_{tables_[table::journals], queues_, limits};
-  resident_inboxes resident_{tables_.writes};
   client_table clients_{tables_};
   view_table views_{tables_};
   hold_table holds_{tables_, table::holds};

@@ -54,11 +54,6 @@ void write_list::put_record(table in, std::string_view key,
                value);
 }
 
-void write_list::put_parked(std::string_view key, const queue_item& x) {
-  put_traced(table::parked, joined_fields(key, x.position.number), x.trace,
-             x.type, x.payload, x.name);
-}
-
 void write_list::put_outgoing(const outgoing& x) {
   auto key = joined_fields(x.number.epoch, x.number.counter);
   if (x.origin.empty())
@@ -79,20 +74,14 @@ void store::put_pauses(write_list& to) const {
 }
 
 std::string store::meta() const {
-  auto bytes = joined_fields(
+  return joined_fields(
       clients_.watermark, last_item_, tables_.stored_bytes,
       timers_.schedule.count, recorded_.expiries.count, split.modulus,
       split.child, split.attempt, split.mark.epoch, split.mark.counter,
       split.copy.table, split.copy.key, split.purge.table, split.purge.key,
-      running, timers_.latest_time);
-  if (has(partition_format::level_15))
-    put_fields(bytes, retry_lead, queues_.encode_totals(),
-               split.last_shared.epoch, split.last_shared.counter,
-               census().count, !census().uncounted_from,
-               census().uncounted_from.value_or(""));
-  if (format() > partition_format::level_15)
-    put_fields(bytes, format());
-  return bytes;
+      running, timers_.latest_time, retry_lead, queues_.encode_totals(),
+      split.last_shared.epoch, split.last_shared.counter, census().count,
+      !census().uncounted_from, census().uncounted_from.value_or(""), format());
 }
 
 void store::copy_cursors(write_list& to) {
@@ -123,10 +112,8 @@ std::string store::snapshot() {
       all.put_record(row.letter, key, value);
       return true;
     });
-  resident_.each({}, [&](auto& inbox, auto& item) {
-    all.put_parked(inbox.id.key, item);
-    return true;
-  });
+  for (auto& [key, value] : old_inboxes)
+    all.put_record(table::old_inboxes, key, value);
   for (auto& [number, entry] : window_.entries())
     if (!entry->queued_at)
       all.put_outgoing(*entry);
@@ -165,7 +152,7 @@ void store::inherit(std::string_view list) {
     }
     if (in == table::meta && key == pauses_key)
       return inherit_pauses(rest);
-    if (in == table::places || in == table::meta)
+    if (in == table::places || in == table::meta || in == table::old_inboxes)
       writes().put_record(in, key, rest);
     apply_put(in, key, rest);
   });
@@ -181,8 +168,8 @@ void store::inherit_pauses(std::string_view bytes) {
 }
 
 void store::apply_put(table in, std::string_view key, std::string_view value) {
-  if (in == table::parked) {
-    resident_.apply(key, value);
+  if (in == table::old_inboxes) {
+    old_inboxes[std::string{key}] = value;
   } else if (in == table::outbox) {
     outgoing x;
     read_fields(key, x.number.epoch, x.number.counter);
@@ -209,8 +196,11 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
                 split.mark.counter, split.copy.table, split.copy.key,
                 split.purge.table, split.purge.key);
     read_added_fields(value, running, timers_.latest_time);
-    tables_.format =
-        value.empty() ? partition_format::level_14 : partition_format::level_15;
+    // The copy of a split in format 14 has ended before the later tables.
+    if (value.empty() && split.child != 0
+        && split.copy.table == split_state::finished)
+      split.copy = {index_of_table(table::queues), {}};
+    tables_.format = partition_format::oldest;
     std::string_view totals;
     read_added_fields(value, retry_lead, totals, split.last_shared.epoch,
                       split.last_shared.counter);
@@ -239,8 +229,8 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
 
 void store::apply_erase(table in, std::string_view key) {
   sequence number;
-  if (in == table::parked) {
-    resident_.apply(key, std::nullopt);
+  if (in == table::old_inboxes) {
+    old_inboxes.erase(std::string{key});
   } else if (in == table::outbox) {
     read_fields(key, number.epoch, number.counter);
     window_.take(number);

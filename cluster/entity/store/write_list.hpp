@@ -17,7 +17,6 @@ public:
 
   void put_record(table in, std::string_view key, std::string_view value,
                   bool is_new = false);
-  void put_parked(std::string_view key, const queue_item& x);
   void put_outgoing(const outgoing& x);
   void put_source(std::string_view id, sequence last);
   void erase(table in, std::string_view key);

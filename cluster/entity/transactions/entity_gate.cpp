@@ -69,8 +69,7 @@ std::optional<outcome> entity_gate::enter(const batch_item& item) {
 std::optional<outcome> entity_gate::enter_from_job(const batch_item& item,
                                                    bool others_wait) {
   if (data_.holds().has(item.key) || queue_of(item.key, origin::jobs)
-      || (others_wait && context_.budget.has_used_share(item.key)
-          && data_.has(capability::paged_queues)))
+      || (others_wait && context_.budget.has_used_share(item.key)))
     return enqueue(item, origin::jobs);
   auto refusal = results_.check_quota(item);
   return refusal ? refusal : run(item);

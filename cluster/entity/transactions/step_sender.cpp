@@ -120,15 +120,6 @@ failure step_sender::check_room(const batch_item& step,
 // [INV-TX-7]
 failure step_sender::check_way(const batch_item& step,
                                const transaction_plan& plan) {
-  if (!data_.has(capability::transactions))
-    return {errc::invalid_setting,
-            "transactions need map level 15: upgrade all nodes, then run "
-            "troupectl upgrade finish",
-            {}};
-  if (plan.undoable > 0 && !data_.has(capability::undo))
-    return {errc::overloaded,
-            "partition " + context_.source + " has not reached map level 16",
-            {}};
   if (auto why = check_room(step, plan))
     return why;
   if (auto why = plan.next == 0 ? check_receiver(plan.steps[0]) : failure{})

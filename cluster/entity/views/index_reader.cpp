@@ -7,8 +7,6 @@ namespace troupe::entities {
 
 static std::string_view obstacle_to(store& data, std::string_view id) {
   auto found = data.views().all().find(id);
-  if (!data.has(capability::views))
-    return views_need_level;
   if (found == data.views().all().end())
     return "some owners run a program that does not declare the index";
   return found->second.is_complete() ? "" : "the index is still being built";

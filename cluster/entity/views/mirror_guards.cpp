@@ -13,12 +13,12 @@ void upgrade_mirror(host_context& context, view& mirror) {
   begin_guard(context, mirror);
   mirror.stored.mutable_guard()->set_claim(guard_record::CLAIM_UNOWNED);
   mirror.stored.mutable_guard()->set_awaits_operator(true); // if it is stale
-  renew_checkpoint(context, mirror);
 }
 
 void notice_loss(host_context& context, view& mirror) {
   auto& views = context.data.views();
-  if (!mirror.stored.has_guard())
+  bool is_old = !mirror.stored.has_guard();
+  if (is_old)
     upgrade_mirror(context, mirror);
   auto& guard = *mirror.stored.mutable_guard();
   if (guard.awaits_operator()
@@ -35,8 +35,10 @@ void notice_loss(host_context& context, view& mirror) {
   if (restored)
     guard.set_awaits_operator(*restored != restored_for_good);
   if (has_moved) // [INV-VIEW-13]
-    guard.set_claim(guard.awaits_operator() ? guard_record::CLAIM_EMPTY
+    guard.set_claim(guard.awaits_operator() ? guard_record::CLAIM_NOTHING
                                             : guard_record::CLAIM_LINEAGE);
+  if (is_old && restored) // nothing shows which destination was its own
+    guard.set_awaits_operator(true);
   guard.mutable_cluster()->assign(cluster);
   guard.set_rewound_at(rewound_at);
   views.mark_stale(mirror); // [INV-VIEW-12]
@@ -50,6 +52,7 @@ void begin_guard(host_context& context, view& mirror) {
   auto& guard = *mirror.stored.mutable_guard();
   guard.mutable_cluster()->assign(context.environment.cluster_id());
   guard.set_lineage(guard.cluster());
+  guard.set_claim(guard_record::CLAIM_EMPTY);
   context.data.views().save(mirror);
 }
 
@@ -76,6 +79,8 @@ void renew_checkpoint(host_context& context, view& mirror) {
 void reset_guard(view& mirror, bool takes_over) {
   auto& guard = *mirror.stored.mutable_guard();
   guard.clear_checkpoints();
+  if (guard.awaits_operator()) // so this reload is a command
+    guard.set_claim(std::max(guard.claim(), guard_record::CLAIM_EMPTY));
   guard.clear_awaits_operator();
   if (takes_over)
     guard.set_claim(guard_record::CLAIM_ANY);

@@ -18,8 +18,7 @@ static constexpr auto check_period = 20s;
 // -- sending ------------------------------------------------------------------
 
 bool mirror_run::is_up() const {
-  return sets_apart() && answered_at_
-         && context_.now.steady - *answered_at_ < 1s;
+  return answered_at_ && context_.now.steady - *answered_at_ < 1s;
 }
 
 auto mirror_run::due_time(task kind) -> time {
@@ -237,7 +236,7 @@ void mirror_run::found_taken(std::string_view error) {
   auto& stored = mirror_.stored;
   if (stored.reload().version() <= reload_
       && (!stored.is_stale()
-          || stored.guard().claim() != proto::MirrorGuard::CLAIM_EMPTY)) {
+          || stored.guard().claim() != proto::MirrorGuard::CLAIM_NOTHING)) {
     stored.set_is_stale(true);
     stored.mutable_guard()->clear_claim();
     views_.save(mirror_);
@@ -364,10 +363,10 @@ void mirror_run::failed_alone(std::string error, bool is_refusal) {
     sweep().rows_max = 1;
   // Without the function's word, a refusal is a second failure between two
   // successes. During an outage, a refused row keeps its own error.
-  bool is_refused = is_current && is_refusal && sets_apart();
+  bool is_refused = is_current && is_refusal;
   if (is_refused)
     refuse(key, error);
-  else if (is_current && task_ != task::refused && sets_apart()
+  else if (is_current && task_ != task::refused
            && mirror_.doubtful.size() < page_keys_max)
     mirror_.doubtful[key] = is_up() && !suspects_outage_ ? error : "";
   if (task_ == task::failed && !is_refused)
@@ -416,8 +415,7 @@ void mirror_run::advance() {
     hurries_ = false;
     current.rests_until += backoff(++refused_sweeps_, 1s, 1min);
   }
-  // Without a lane for refused rows, one that crashes would join a batch again.
-  if (current.runs_alone && (sets_apart() || keys_.empty())) {
+  if (current.runs_alone) {
     current.runs_alone = false;
     mirror_.stored.set_crash_round(mirror_.stored.crash_round() + 1);
     views_.save(mirror_);

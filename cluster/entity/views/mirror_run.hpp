@@ -58,7 +58,6 @@ private:
   mark_sweep& sweep() { return sweeps_.at(static_cast<std::size_t>(task_)); }
   time due_time(task kind);
   bool is_up() const;
-  bool sets_apart() const { return data_.has(capability::mirror_repairs); }
   void send_rows();
   void send_probe();
   void enqueue_rows(const std::string& rows);

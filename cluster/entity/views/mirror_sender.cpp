@@ -64,7 +64,7 @@ auto mirror_sender::with_batch(sequence number) -> progress& {
 void mirror_sender::finished(sequence number, std::string_view result) {
   auto& at = with_batch(number);
   auto partial = at.run.finished(result);
-  if (partial.empty() || !data_.has(capability::mirror_repairs))
+  if (partial.empty())
     return;
   auto& stored = *at.mirror.stored.mutable_known_fields();
   auto common = known_fields();

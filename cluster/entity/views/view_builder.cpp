@@ -23,10 +23,8 @@ void view_builder::declare_mirror(std::string_view name) {
 }
 
 void view_builder::adopt() {
-  if (needs_adoption())
+  if (!has_adopted_)
     add_declared();
-  if (!data_.has(capability::mirror_repairs))
-    return;
   auto loss = context_.environment.rewound_at();
   if (std::exchange(seen_loss_, loss) != loss || views_.restored())
     notice_losses(context_);
@@ -42,7 +40,7 @@ void view_builder::add_declared() {
       auto& added = views_.add(definition);
       if (read_states(added, 1).empty())
         views_.enter(added, proto::StoredView::PHASE_COMPLETE);
-      if (added.is_mirror() && data_.has(capability::mirror_repairs))
+      if (added.is_mirror())
         begin_guard(context_, added);
     }
     views_.all().at(id).is_declared = true;
@@ -53,8 +51,6 @@ void view_builder::add_declared() {
 
 // A declared index is built again once it has been dropped.
 failure view_builder::obey(const proto::ViewCommand& command) {
-  if (!data_.has(capability::views))
-    return {errc::wrong_state, std::string{views_need_level}, {}};
   if (command.action() == command.ACTION_MIGRATE)
     return begin_migration(command);
   bool rebuilds = command.action() == command.ACTION_REBUILD;
@@ -69,7 +65,7 @@ failure view_builder::obey(const proto::ViewCommand& command) {
     if (command.is_trial())
       continue;
     rests_until_.erase(id);
-    if (rebuilds && one.is_mirror() && data_.has(capability::mirror_repairs))
+    if (rebuilds && one.is_mirror())
       begin_reload(one, command.takes_over());
     views_.enter(one, rebuilds && one.is_mirror() ? one.stored.PHASE_BUILDING
                                                   : one.stored.PHASE_DROPPING);
@@ -137,8 +133,8 @@ view* view_builder::next_pass() {
 }
 
 auto view_builder::time_to_work() -> time {
-  if (!has_adopted_) // nothing announces a higher map level
-    return needs_adoption() ? time{} : std::chrono::seconds{1};
+  if (!has_adopted_)
+    return {};
   auto* next = next_pass();
   return next ? rests_until_[next->id] - context_.now.steady : time::max();
 }

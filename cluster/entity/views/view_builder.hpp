@@ -36,9 +36,6 @@ public:
 private:
   using state_page = std::vector<std::pair<std::string, std::string>>;
 
-  bool needs_adoption() const {
-    return !has_adopted_ && data_.has(capability::views);
-  }
   void add_declared();
   void begin_reload(view& mirror, bool takes_over);
   failure begin_migration(const proto::ViewCommand& command);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <random>
 
 #include <troupe/runtime/ctl/output/utc_text.hpp>
@@ -15,8 +16,7 @@ constexpr std::size_t chain_size = start_size + 1 + tag_size + 1 + random_size;
 constexpr std::size_t number_size = 12, time_size = 13;
 
 std::string padded(std::uint64_t number, std::size_t size) {
-  auto digits = std::to_string(number);
-  return std::string(size - std::min(size, digits.size()), '0') + digits;
+  return std::format("{:0{}}", number, size);
 }
 
 std::uint64_t take_number(std::string_view& text) {

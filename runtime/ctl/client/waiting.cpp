@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <format>
 #include <set>
 #include <thread>
 
@@ -180,9 +181,7 @@ void wait_for_moves(session& with, const json& moves,
                         "back, or moved again",
                   "troupectl events shows why"};
   std::chrono::duration<double> took = clock::now() - start;
-  char line[64];
-  std::snprintf(line, sizeof line, "done in %.2f s", took.count());
-  with.progress(line);
+  with.progress(std::format("done in {:.2f} s", took.count()));
 }
 
 void wait_for_starts(session& with, const json& moves,
@@ -278,9 +277,8 @@ void wait_for_drain(session& with, const std::string& node) {
       first = first.value_or(left);
       std::chrono::duration<double> took = clock::now() - start;
       auto moved = static_cast<double>(*first) - static_cast<double>(left);
-      char rate[48] = "";
-      if (moved > 0)
-        std::snprintf(rate, sizeof rate, ", %.0f/s", moved / took.count());
+      auto rate =
+          moved > 0 ? std::format(", {:.0f}/s", moved / took.count()) : "";
       with.progress(node + ": " + std::to_string(left) + " of "
                     + std::to_string(*first) + " partitions left" + rate);
       said = left;

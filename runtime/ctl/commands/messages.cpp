@@ -1,3 +1,4 @@
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
 
 #include <troupe/runtime/ctl/output/failure.hpp>
@@ -7,6 +8,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <format>
 #include <vector>
 
 namespace troupe::ctl {
@@ -66,13 +68,11 @@ void ping(session& with, const target_options& to, std::uint64_t count) {
   for (auto ms : took)
     sum += ms;
   std::sort(took.begin(), took.end());
-  char line[128];
-  std::snprintf(line, sizeof line,
-                "%zu pings: min %.2f ms, median %.2f ms, mean %.2f ms, max "
-                "%.2f ms",
-                took.size(), took.front(), took[took.size() / 2],
-                sum / static_cast<double>(took.size()), took.back());
-  with.progress(line);
+  with.progress(std::format("{} pings: min {:.2f} ms, median {:.2f} ms, mean "
+                            "{:.2f} ms, max {:.2f} ms",
+                            took.size(), took.front(), took[took.size() / 2],
+                            sum / static_cast<double>(took.size()),
+                            took.back()));
 }
 
 struct send_options {
@@ -84,9 +84,7 @@ struct send_options {
 };
 
 void send(session& with, const send_options& options) {
-  std::string_view message = options.message;
-  if (message.starts_with("\xef\xbb\xbf")) // of a file that was pasted
-    message.remove_prefix(3);
+  auto message = without_byte_order_mark(options.message);
   if (!json::accept(message))
     throw failure{exit_code::usage, "the message is not JSON",
                   "quote it for the shell: '{\"by\": 3}'"};

@@ -253,10 +253,16 @@ void run_pending_command(session& with, const pending_arguments& args) {
                   report["pauses"].empty() ? none
                   : args.resume            ? "these pauses remain:\n"
                                            : "");
-  } else if (args.yes) {
+  } else if (args.drop && args.yes) {
     auto report = walk("/drop", effect::some);
     write_pending(with, report, drop_title(report, true));
   } else if (args.accepts_changes) {
+    if (!args.yes)
+      throw failure{exit_code::refused,
+                    "no job was continued: its finished calls keep their old "
+                    "effects, so a changed amount would no longer add up",
+                    "compare the two releases; add --yes if the change is "
+                    "harmless, and otherwise run the release that began them"};
     auto report = walk("/accept-changes", effect::some);
     write_pending(with, report, total_count(report) + " job(s) continue\n");
   } else {
@@ -302,11 +308,16 @@ void add_pending(CLI::App& app, session& with) {
                            "Show what would be deleted; with --yes, delete it")
                    ->excludes(count, pause, resume)
                    ->needs(kind);
-  x->add_flag("--yes", args->yes, "Confirm --drop")->needs(drop);
+  x->add_flag("--yes", args->yes, "Confirm --drop or --accept-changes");
   x->add_flag("--accept-changes", args->accepts_changes,
               "Let jobs continue whose payloads or next calls have changed")
       ->excludes(count, pause, resume, drop);
-  x->callback([&with, args] { run_pending_command(with, *args); });
+  x->callback([&with, args] {
+    if (args->yes && !args->drop && !args->accepts_changes)
+      throw failure{exit_code::usage, "--yes confirms nothing here",
+                    "add --drop or --accept-changes"};
+    run_pending_command(with, *args);
+  });
 }
 
 } // namespace troupe::ctl

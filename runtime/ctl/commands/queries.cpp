@@ -100,14 +100,7 @@ read_events(session& with, const event_options& options, event_cursor& since,
                               !options.local);
   };
   try {
-    std::optional<no_answer> broken;
-    try {
-      broken = read(since.history);
-    } catch (const failure& why) {
-      if (!why.json.contains("unknown_parameter"))
-        throw;
-      broken = read(""); // the node runs version 0.2 or older
-    }
+    auto broken = read(since.history);
     if (broken)
       check_time();
     return broken;

@@ -16,6 +16,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <format>
 #include <random>
 
 namespace troupe::ctl {
@@ -234,10 +235,7 @@ private:
   }
 
   static std::string random_name() {
-    std::random_device any;
-    char out[16];
-    std::snprintf(out, sizeof out, "%08x", any());
-    return out;
+    return std::format("{:08x}", std::random_device{}());
   }
 
   void say(const std::string& path, const tls::certificate& x,

@@ -110,12 +110,6 @@ private:
     if (!status.value("quorum", false))
       throw failure{exit_code::refused,
                     with_.node().where() + " has no quorum"};
-    if (number_of(status, "map_level") < map_level_streams)
-      throw lasting_failure{
-          {exit_code::refused,
-           "a backup chain needs map level "
-               + std::to_string(map_level_streams),
-           "upgrade all nodes, then: troupectl upgrade finish"}};
     if (auto id = text_of(status, "cluster_id"); id != cluster_id_)
       open_chain(id, known ? std::move(*known) : store_->list());
   }

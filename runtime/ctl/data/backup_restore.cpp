@@ -98,8 +98,8 @@ private:
     auto start = "the destination of mirror " + name
                  + " may have newer data than the backup: ";
     auto rebuild = "run: troupectl views " + region + " --rebuild " + name;
-    if (cluster_.map().level() < map_level_stale_mirrors)
-      return start + "empty it, then " + rebuild;
+    if (!options_.holds && files_.manifest.map_level() < map_level_newest)
+      return start + rebuild;
     return options_.holds ? start + "unless this is a rehearsal, " + rebuild
                                 + " --take-over"
                           : start + "the mirror takes it over, and reloads it";
@@ -147,7 +147,6 @@ private:
   // A program that hosts none of the regions is probably the wrong one.
   bool is_absent(const std::string& name) const {
     return !cluster_.map().region(name)
-           && cluster_.map().level() >= map_level_unhosted_backups
            && std::ranges::any_of(files_.manifest.regions(), [&](auto& one) {
                 return is_hosted(one.name());
               });
@@ -193,8 +192,7 @@ private:
       throw failure{exit_code::refused,
                     "this cluster's epochs are not above those in the backup",
                     "start a new cluster, on machines with correct clocks"};
-    if (auto level = std::max(files_.manifest.map_level(),
-                              options_.holds ? map_level_queues : 0);
+    if (auto level = files_.manifest.map_level();
         cluster_.map().level() < level)
       throw failure{exit_code::refused,
                     "the backup needs map level " + std::to_string(level),
@@ -320,10 +318,8 @@ private:
 
   node_id node_for(const region_record& region, partition_id p) const {
     auto hosts = cluster_.running_nodes();
-    bool is_unhosted = region.hosts.empty()
-                       && cluster_.map().level() >= map_level_unhosted_backups;
     std::erase_if(hosts, [&](node_id id) {
-      return !is_unhosted
+      return !region.hosts.empty()
              && !shard_map::can_take(region, p, *cluster_.map().node(id));
     });
     if (hosts.empty())
@@ -370,8 +366,7 @@ private:
         }};
     for (std::size_t index = 0; auto [region, p] : own)
       install(lane, node, region, p, states.take(index++));
-    while (lane.map().level() >= map_level_streams
-           && !lane.ask(step::AWAIT_STORE, node).is_done())
+    while (!lane.ask(step::AWAIT_STORE, node).is_done())
       std::this_thread::sleep_for(std::chrono::milliseconds{200});
   }
 
@@ -410,7 +405,7 @@ private:
     whole ? add(*whole) : files_.read(region, partition, add);
     if (hold)
       unsent += hold->entry();
-    if (saved.has_growth() && cluster_.map().level() >= map_level_stale_mirrors)
+    if (saved.has_growth())
       storage::put_entry(unsent,
                          std::string{entities::list_header}
                              + entities::joined_fields(

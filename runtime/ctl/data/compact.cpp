@@ -67,11 +67,10 @@ static void check_jobs(session& with, storage_client& cluster, bool is_forced) {
       if (region.growth.layout.base > 0
           && !count_jobs(with, region.settings.name, others))
         unknown.push_back(region.settings.name);
-    } catch (const failure& error) { // releases before level 15 cannot count
+    } catch (const failure& error) {
       if (is_denied(error))
         throw;
-      if (cluster.map().level() >= map_level_queues)
-        unknown.push_back(region.settings.name);
+      unknown.push_back(region.settings.name);
     }
   if (!unknown.empty() && !is_forced)
     throw failure{

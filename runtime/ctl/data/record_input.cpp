@@ -8,6 +8,7 @@
 
 #include <zlib.h>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/data/export_output.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
 
@@ -27,9 +28,11 @@ record_input::record_input(std::string path)
   fill();
   if (buffer_.starts_with("\x1f\x8b"))
     unpack();
-  if (buffer_.starts_with('\xff') || buffer_.starts_with('\xfe'))
-    refuse("is in UTF-16", "convert it: iconv -f UTF-16 -t UTF-8");
-  at_ = buffer_.starts_with("\xef\xbb\xbf") ? 3 : 0;
+  // The node checks each record. A few bytes show UTF-16 before any is sent.
+  auto text = without_byte_order_mark(buffer_);
+  if (!as_text(text.substr(0, 2)))
+    refuse(is_not_utf8, save_as_utf8);
+  at_ = buffer_.size() - text.size();
   auto start = std::string_view{buffer_}.substr(
       std::min(buffer_.find_first_not_of(json_blanks, at_), buffer_.size()));
   if (start.starts_with('[') || start.starts_with("{\n")

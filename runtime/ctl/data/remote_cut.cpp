@@ -52,8 +52,7 @@ remote_cut::remote_cut(session& with, bool follows)
   auto cut = take_cut();
   manifest_.set_time_ms(cut.time_ms());
   manifest_.set_map_version(cut.map_version());
-  if (auto level = cluster_.map().level(); level >= map_level_queues)
-    manifest_.set_map_level(level);
+  manifest_.set_map_level(cluster_.map().level());
   for (auto& name : cluster_.map().deleted_names())
     if (!cluster_.map().region(name))
       manifest_.add_deleted_regions(name);
@@ -63,9 +62,7 @@ remote_cut::remote_cut(session& with, bool follows)
       indexes[id.value] = manifest_.regions_size();
       auto& saved = *manifest_.add_regions();
       describe_region(region, saved);
-      if (manifest_.map_level()
-          > 0) // earlier releases would miss it in the checksum
-        saved.set_state_type((*cut.mutable_state_types())[saved.name()]);
+      saved.set_state_type((*cut.mutable_state_types())[saved.name()]);
     }
   for (auto& mark : cut.marks())
     partitions_.push_back({indexes.at(mark.region()), mark});

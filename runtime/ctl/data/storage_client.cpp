@@ -24,8 +24,7 @@ session::milliseconds storage_client::timeout_of(step::Step next) const {
   if (next == step::FINISH)
     return with_.request_timeout();
   bool is_short = next == step::DESCRIBE || next == step::COMMAND
-                  || next == step::CUT
-                  || (next == step::READ && map_.level() >= map_level_streams);
+                  || next == step::CUT || next == step::READ;
   return is_short ? troupe::backup::command_timeout + 2s : 125s;
 }
 

@@ -11,7 +11,7 @@
 namespace troupe::ctl {
 
 static void copy_to_log(disk::event_log& log, const storage::record_store& from,
-                        partition_key key, const shard_map& map) {
+                        partition_key key) {
   auto write = [&](replication::chunked_snapshot& piece) {
     while (!piece.done()) {
       std::string record;
@@ -20,9 +20,7 @@ static void copy_to_log(disk::event_log& log, const storage::record_store& from,
     }
   };
   each_piece(storage::image_stream{key}.add_records(from.store().snapshot()),
-             write,
-             map.level() >= map_level_streams ? replication::piece_bytes
-                                              : replication::whole_state);
+             write, replication::piece_bytes);
 }
 
 void check_store(const disk::event_log& log, const std::string& directory) try {
@@ -61,7 +59,7 @@ void merge_stores(disk::event_log& log,
                                     && take(log.checkpoint_base(key, chain)) > 0
                               : records.applied(key) > chain.summary.last();
         if (is_needed && !map.is_deleted(key.region))
-          copy_to_log(log, records, key, map);
+          copy_to_log(log, records, key);
       }
     } catch (const storage::storage_error& error) {
       std::cout << error.what() << ". It is not used.\n";

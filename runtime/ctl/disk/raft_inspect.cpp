@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
+#include <format>
 #include <optional>
 #include <string>
 #include <vector>
@@ -123,8 +124,7 @@ void show_snapshot(const disk::raft_store& store, bool of_group, bool verify) {
   if (!reader)
     refuse(reader.error());
   auto& meta = reader->meta();
-  char crc[16];
-  std::snprintf(crc, sizeof crc, "%08x", reader->digest().crc32c);
+  auto crc = std::format("{:08x}", reader->digest().crc32c);
   line("snapshot",
        "at " + number(meta.index.value) + ", term " + number(meta.term.value)
            + ", " + number(reader->digest().bytes) + " bytes, crc32c " + crc);

@@ -1,10 +1,12 @@
 #include <troupe/runtime/ctl/output/show.hpp>
 
 #include <troupe/runtime/ctl/output/table.hpp>
+#include <troupe/runtime/ctl/output/utc_text.hpp>
 
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <format>
 #include <vector>
 
 namespace troupe::ctl {
@@ -18,11 +20,8 @@ std::string as_text(const json& x) {
     return x.get<std::string>();
   if (x.is_boolean())
     return x.get<bool>() ? "yes" : "no";
-  if (x.is_number_float()) {
-    char buf[32];
-    std::snprintf(buf, sizeof buf, "%.6g", x.get<double>());
-    return buf;
-  }
+  if (x.is_number_float())
+    return std::format("{:.6g}", x.get<double>());
   if (!x.is_structured())
     return x.dump();
   std::string out;
@@ -44,9 +43,7 @@ double decimal_of(const json& x, const char* name) {
 }
 
 std::string fixed(double x, int digits) {
-  char buf[64];
-  std::snprintf(buf, sizeof buf, "%.*f", digits, x);
-  return buf;
+  return std::format("{:.{}f}", x, digits);
 }
 
 std::string way_of(const json& x, double took_ms) {
@@ -265,13 +262,7 @@ std::string show_moves(const json& x, bool colours) {
 std::string show_event(const json& x) {
   std::string when(12, ' ');
   if (auto ms = number_of(x, "time_ms")) {
-    auto s = static_cast<std::time_t>(ms / 1000);
-    std::tm utc{};
-    ::gmtime_r(&s, &utc);
-    char buf[48];
-    std::snprintf(buf, sizeof buf, "%02d:%02d:%02d.%03d", utc.tm_hour,
-                  utc.tm_min, utc.tm_sec, static_cast<int>(ms % 1000));
-    when = buf;
+    when = std::format("{:%T}", utc_time(ms));
   }
   auto seq = text_of(x, "seq");
   if (seq.size() < 6)

@@ -1,25 +1,24 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <ctime>
+#include <format>
 #include <string>
 
 namespace troupe::ctl {
 
+inline auto utc_time(std::uint64_t ms) {
+  return std::chrono::sys_days{} + std::chrono::milliseconds(ms);
+}
+
 inline std::string utc_text(std::uint64_t ms) {
-  auto seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm parts{};
-  char text[64] = "";
-  if (gmtime_r(&seconds, &parts))
-    std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts);
-  return text;
+  return std::format("{:%FT%TZ}",
+                     std::chrono::floor<std::chrono::seconds>(utc_time(ms)));
 }
 
 /// With milliseconds.
 inline std::string exact_utc_text(std::uint64_t ms) {
-  auto text = utc_text(ms);
-  return text.substr(0, text.size() - 1) + '.'
-         + std::to_string(1000 + ms % 1000).substr(1) + 'Z';
+  return std::format("{:%FT%TZ}", utc_time(ms));
 }
 
 } // namespace troupe::ctl

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <sstream>
 #include <vector>
@@ -11,6 +12,7 @@
 #include <boost/property_tree/ini_parser.hpp>
 #include <boost/tokenizer.hpp>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/ctl/output/failure.hpp>
 
 namespace troupe::ctl {
@@ -95,9 +97,13 @@ std::map<std::string, aws_section> read_aws_file(const std::string& path) {
   if (!file)
     throw failure{exit_code::refused,
                   "cannot read " + path + ": " + std::strerror(errno)};
-  auto all = (std::ostringstream{} << file.rdbuf()).str();
-  if (all.starts_with("\xef\xbb\xbf"))
-    all.erase(0, 3);
+  auto bytes = (std::ostringstream{} << file.rdbuf()).str();
+  auto text = as_text(bytes);
+  if (!text)
+    throw failure{exit_code::refused,
+                  std::format("{}:{} {}", path, text.error(), is_not_utf8),
+                  save_as_utf8};
+  std::string all{*text};
   boost::replace_all(all, "\r\n", "\n");
   std::ranges::replace(all, '\r', '\n');
   plain_ini plain;

@@ -66,7 +66,6 @@ std::optional<api_error> check_record(api_call& call,
 }
 
 result<numbered_records> parse_import(api_call& call) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   constexpr std::size_t records_max = 10'000;
   auto first = parse_number("first_line", call.param("first_line", "1"));
   if (!first)
@@ -81,8 +80,7 @@ result<numbered_records> parse_import(api_call& call) {
   for (auto number = *first; !rest.empty(); ++number) {
     auto line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-    if (line.starts_with(byte_order_mark)) // also where files were joined
-      line.remove_prefix(byte_order_mark.size());
+    line = without_byte_order_mark(line);
     if (line.find_first_not_of(" \t\r") == std::string_view::npos)
       continue;
     auto record = parse_record(line, state_type);

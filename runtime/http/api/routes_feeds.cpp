@@ -94,10 +94,6 @@ pending control_feed(api_call& call, callback<feed_view> done,
   auto of = parse_feed(call);
   if (!of)
     return of.error();
-  if (call.view().status().map_level < map_level_containment)
-    return api_error{api_errc::refused,
-                     "the cluster's map level lacks this command",
-                     "upgrade all nodes, then: troupectl upgrade finish"};
   auto timeout = call.limits.message_timeout;
   ask_reader(call.backend, *of, command, timeout,
              showing(call.who, *of, std::move(done)));

@@ -1,4 +1,5 @@
 #include <troupe/actors/json/simple_json.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/api/redaction.hpp>
 #include <troupe/runtime/http/api/route.hpp>
 #include <troupe/runtime/http/api/schema.hpp>
@@ -76,7 +77,7 @@ result<send_request> parse_call(api_call& call, std::string type) {
     request->payload = std::move(call.body);
     return request;
   }
-  auto text = call.body.empty() ? "{}" : without_mark(call.body);
+  auto text = call.body.empty() ? "{}" : without_byte_order_mark(call.body);
   if (read_simple_payload(text, *request))
     return request;
   if (auto error = check_json(text))

@@ -1,5 +1,6 @@
 #include <troupe/runtime/http/json/json_body.hpp>
 
+#include <troupe/cluster/text.hpp>
 #include <troupe/runtime/http/json/not_json.hpp>
 
 #include <nlohmann/json.hpp>
@@ -118,8 +119,6 @@ std::string unquoted(std::string_view valid_string) {
 } // namespace
 
 std::optional<api_error> check_json(std::string_view body) {
-  if (auto error = other_encoding(body))
-    return *error;
   json_checker checker;
   if (!plain_json::sax_parse(body.begin(), body.end(), &checker)) {
     if (checker.too_deep)
@@ -133,7 +132,7 @@ std::optional<api_error> check_json(std::string_view body) {
 }
 
 result<json_members> split_json_object(std::string_view body) {
-  body = without_mark(body);
+  body = without_byte_order_mark(body);
   if (auto error = check_json(body))
     return *error;
   walker in(body);

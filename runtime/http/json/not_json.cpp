@@ -17,22 +17,10 @@ struct cause {
   std::string_view hint;
 };
 
-constexpr auto as_utf8 = "save it as UTF-8"sv;
-constexpr auto plain = "send it uncompressed"sv;
 constexpr auto from_file =
     "put the JSON into a file, and send that with curl --data-binary @FILE"sv;
 constexpr auto straight = "write \" around names and strings"sv;
 constexpr auto space = "write a space in its place"sv;
-
-/// The longer ones first.
-constexpr cause encodings[] = {
-    {"\xff\xfe\0\0"sv, "is UTF-32", as_utf8},
-    {"\0\0\xfe\xff"sv, "is UTF-32", as_utf8},
-    {"\xff\xfe"sv, "is UTF-16", as_utf8},
-    {"\xfe\xff"sv, "is UTF-16", as_utf8},
-    {"\x1f\x8b"sv, "is compressed with gzip", plain},
-    {"\x28\xb5\x2f\xfd"sv, "is compressed with zstd", plain},
-};
 
 constexpr cause fronts[] = {
     {"'"sv, "is in single quotes, which the shell did not remove", from_file},
@@ -69,15 +57,6 @@ const cause* find(const cause (&all)[N], std::string_view text) {
   return i == std::end(all) ? nullptr : i;
 }
 
-/// JSON begins with a character of ASCII: the zeros beside it show its width.
-std::string_view width_by_zeros(std::string_view text) {
-  auto front = text.substr(0, 4);
-  if (std::count(front.begin(), front.end(), '\0') == 3)
-    return "is UTF-32";
-  bool wide = text.size() > 1 && (text[0] == '\0') != (text[1] == '\0');
-  return wide ? "is UTF-16" : "";
-}
-
 /// `name=value`, and no base64, which may end with `=`.
 bool is_form(std::string_view text) {
   auto at = text.find_first_of("=&{}[]\" \t\r\n");
@@ -85,17 +64,13 @@ bool is_form(std::string_view text) {
          && text.find_first_not_of("=\r\n", at) != text.npos;
 }
 
-/// Whether all characters that begin before `end` are UTF-8.
-bool is_utf8(std::string_view text, std::size_t end) {
-  text = text.substr(0, end + 3); // the last one may have four bytes
-  auto readable = for_people(text, text.npos);
-  auto differs =
-      std::mismatch(text.begin(), text.end(), readable.begin(), readable.end());
-  return differs.first - text.begin() >= static_cast<std::ptrdiff_t>(end);
-}
-
 cause find_cause(std::string_view body, std::size_t end,
                  const std::string& words) {
+  if (!as_text(body))
+    return {{},
+            is_not_utf8,
+            "send it uncompressed, as UTF-8; in PowerShell add -ContentType "
+            "'application/json; charset=utf-8'"};
   auto first = body.find_first_not_of(" \t\r\n");
   if (first == body.npos)
     return {{}, "is empty", "send one JSON object"};
@@ -107,11 +82,6 @@ cause find_cause(std::string_view body, std::size_t end,
   auto last = body.substr(end - 1);
   if (auto* x = find(characters, last))
     return *x;
-  if (!is_utf8(body, end))
-    return {{},
-            "is not UTF-8, but Latin-1 or the like",
-            "save it as UTF-8; in PowerShell add -ContentType "
-            "'application/json; charset=utf-8'"};
   if (std::isalpha(static_cast<unsigned char>(last[0]))
       && words.contains("object key - invalid literal"))
     return {{},
@@ -121,21 +91,6 @@ cause find_cause(std::string_view body, std::size_t end,
 }
 
 } // namespace
-
-std::string_view without_mark(std::string_view body) {
-  while (body.starts_with("\ufeff"))
-    body.remove_prefix(3);
-  return body;
-}
-
-std::optional<api_error> other_encoding(std::string_view body) {
-  auto* known = find(encodings, body);
-  auto what = known ? known->what : width_by_zeros(body);
-  if (what.empty())
-    return std::nullopt;
-  return api_error{api_errc::invalid_json, "the body " + std::string(what),
-                   std::string(known ? known->hint : as_utf8)};
-}
 
 api_error not_json(std::string_view body, std::size_t end,
                    const std::string& words) {

@@ -162,8 +162,7 @@ void command_service::intend(const http::caller& by, std::string name,
   auto& cmd = *what.mutable_map()->mutable_set_intent();
   cmd.set_node(node->id.value);
   cmd.set_intent(wish);
-  // In the words of the leader for the rest: one of an earlier release takes
-  // this as it is.
+  // The leader logs this cause as it is.
   cmd.set_cause(by.name().empty()
                     ? stored_text(cause_kind::requested)
                     : "asked for by " + for_people(by.name(), 200));

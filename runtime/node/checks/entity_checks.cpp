@@ -27,8 +27,6 @@ static void check_totals(const std::string& node, const std::string& region,
     quoting(add<receipts_overdue>(found, node, sum.overdue_receipts, region),
             quote, region)
         .what += ", such as at " + quote;
-  if (sum.views_await_level)
-    add<views_await_upgrade>(found, node, region);
   if (sum.parked_entities > 0)
     add<messages_parked>(found, node, region, sum.parked_entities);
   if (sum.oldest_message > overdue_after)
@@ -36,7 +34,8 @@ static void check_totals(const std::string& node, const std::string& region,
                                    seconds_of(sum.oldest_message)));
   if (sum.oldest_timer > overdue_after)
     add<timers_overdue>(found, node, region, seconds_of(sum.oldest_timer));
-  if (std::chrono::milliseconds idle(sum.job.idle_ms); idle > overdue_after) {
+  if (std::chrono::milliseconds idle(sum.job.idle_ms);
+      idle > overdue_after || sum.job.has_changed) {
     auto& one = add<job_stalled>(found, node, sum.job.type, region,
                                  seconds_of(idle), sum.job.waits_for);
     if (!sum.job.error.empty())

@@ -22,7 +22,7 @@ public:
       is_drained_ = false;
     } else if (!is_drained_ && !map.is_needed(self->id)) {
       is_drained_ = true;
-      if (auto region = map.region_that_needs(self->id, core.map().level()))
+      if (auto region = map.region_that_needs(self->id))
         logger().warn("{}: drained: it owns no partition, but region {} cannot "
                       "commit events without its disk: see troupectl health",
                       self->name, for_people(*region));

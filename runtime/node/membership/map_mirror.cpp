@@ -280,11 +280,10 @@ auto map_mirror::owned() const
   return out;
 }
 
-std::optional<std::string>
-map_mirror::region_that_needs(node_id id, std::uint32_t level) const {
+std::optional<std::string> map_mirror::region_that_needs(node_id id) const {
   auto nodes = this->nodes();
   for (auto& one : regions()) {
-    auto least = replicas_min(one, nodes, level);
+    auto least = replicas_min(one, nodes);
     auto stays = [&](node_id x) {
       return x != id && !replica_placement::is_leaving(nodes, x);
     };
@@ -304,7 +303,7 @@ bool map_mirror::is_needed(node_id id) const {
   auto now = state();
   return std::any_of(all.begin(), all.end(), [&](auto& one) {
     replica_placement places{nodes, one, now.full_nodes,
-                             replicas_min(one, nodes, now.level)};
+                             replicas_min(one, nodes)};
     return std::any_of(one.partitions.begin(), one.partitions.end(),
                        [&](const assignment& a) {
                          return a.owner == id || places.must_supply_state(id, a)

@@ -110,8 +110,7 @@ public:
   /// another one could keep it in its place.
   bool is_needed(node_id id) const;
   /// One that would have too few replicas without the node.
-  std::optional<std::string> region_that_needs(node_id id,
-                                               std::uint32_t level) const;
+  std::optional<std::string> region_that_needs(node_id id) const;
 
 private:
   std::uint64_t region_changes_ = 0; // the coordinator's thread

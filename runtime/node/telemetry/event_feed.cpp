@@ -3,11 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/actors/plain_actor.hpp>
 #include <troupe/cluster/map/event_kind.hpp>
 #include <troupe/runtime/node/telemetry/event_rows.hpp>
-#include <troupe/runtime/node/telemetry/event_subscriber.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 
 namespace troupe {
@@ -58,8 +55,7 @@ void event_feed::add(const proto::Event& event) {
     told.set_seq(local_.append_next(std::move(row)));
   else
     cluster_.append(std::move(row));
-  for (auto& who : subscribers_)
-    static_cast<event_subscriber*>(who->get())->tell(told);
+  subscribers.send(told);
 }
 
 void event_feed::remember(const proto::Event& event) {
@@ -75,34 +71,6 @@ bool event_feed::begin() {
 std::vector<log_line> event_feed::take_lines(boot_time now, bool all) {
   std::lock_guard guard{mutex_};
   return log_.take(now, all);
-}
-
-void event_feed::subscribe(caf::actor_system& sys, const caf::actor& who) {
-  auto teller = make_plain_actor<event_subscriber>(sys, who);
-  std::lock_guard guard{mutex_};
-  if (std::ranges::none_of(subscribers_, [&](auto& one) {
-        return static_cast<event_subscriber*>(one->get())->tells(who);
-      }))
-    subscribers_.push_back(std::move(teller));
-}
-
-void event_feed::drop_ended() {
-  std::vector<caf::strong_actor_ptr> ended; // they go without the lock
-  std::lock_guard guard{mutex_};
-  for (auto& who : subscribers_)
-    if (static_cast<event_subscriber*>(who->get())->has_ended())
-      ended.push_back(std::exchange(who, nullptr));
-  std::erase(subscribers_, nullptr);
-}
-
-void event_feed::let_go() {
-  std::vector<caf::strong_actor_ptr> all; // end without the lock
-  {
-    std::lock_guard guard{mutex_};
-    all.swap(subscribers_);
-  }
-  for (auto& one : all)
-    static_cast<event_subscriber*>(one->get())->let_go();
 }
 
 } // namespace troupe

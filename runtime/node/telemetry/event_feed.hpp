@@ -5,8 +5,7 @@
 #include <set>
 #include <vector>
 
-#include <caf/actor.hpp>
-
+#include <troupe/actors/plane/event_receivers.hpp>
 #include <troupe/runtime/http/api/event_ring.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
 #include <troupe/runtime/node/telemetry/event_lines.hpp>
@@ -40,11 +39,7 @@ public:
     return which == http::event_sequence::local ? local_ : cluster_;
   }
 
-  void subscribe(caf::actor_system& sys, const caf::actor& who);
-  /// Lets go of subscribers that have ended. Their destructors may run.
-  void drop_ended();
-  /// Nobody is told any more. Before the system ends: see event_subscriber.
-  void let_go();
+  event_receivers subscribers;
 
 private:
   metrics::histogram& moves_;
@@ -55,7 +50,6 @@ private:
   event_lines log_;
   std::set<std::string> hidden_;
   std::map<proto::EventKind, metrics::counter*> counts_;
-  std::vector<caf::strong_actor_ptr> subscribers_;
 };
 
 } // namespace troupe

@@ -6,7 +6,6 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include <troupe/actors/scheduling/thread_name.hpp>
-#include <troupe/cluster/link/types.hpp>
 
 namespace troupe {
 
@@ -67,8 +66,7 @@ void inquiries::begin_round(proto::Inquiry what,
     if (stopping_ || !linked_.contains(id))
       continue;
     next.found[id] = std::nullopt;
-    if (protocols_[id] >= link::protocol_of_inquiries)
-      next.awaited.insert(id);
+    next.awaited.insert(id);
   }
   if (next.awaited.empty()) {
     guard.unlock();
@@ -91,11 +89,6 @@ void inquiries::stop() {
   changed_.notify_one();
   if (thread_.joinable())
     thread_.join();
-}
-
-void inquiries::greeted(node_id peer, std::uint32_t protocol) {
-  std::lock_guard guard{mutex_};
-  protocols_[peer] = protocol;
 }
 
 void inquiries::connected(node_id peer) {

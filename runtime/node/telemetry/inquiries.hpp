@@ -29,8 +29,8 @@ namespace troupe {
 class inquiries {
 public:
   using problems = std::vector<management::problem>;
-  /// Nothing: that node has not answered in time, or is of a release that does
-  /// not. Those without a connection are left out.
+  /// Nothing: that node has not answered in time. Those without a connection
+  /// are left out.
   using findings = std::map<node_id, std::optional<problems>>;
   using activities = std::map<node_id, proto::NodeActivity>;
   using activity_reader =
@@ -56,7 +56,6 @@ public:
   void stop();
 
   // -- from the links ---------------------------------------------------------
-  void greeted(node_id peer, std::uint32_t protocol);
   void connected(node_id peer);
   void disconnected(node_id peer);
   void receive(node_id from, frame_kind kind, std::string_view payload);
@@ -83,7 +82,6 @@ private:
   const activity_reader activity_;
   std::mutex mutex_; // guards all but the thread
   std::condition_variable changed_;
-  std::map<node_id, std::uint32_t> protocols_;
   std::set<node_id> linked_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, round> rounds_;

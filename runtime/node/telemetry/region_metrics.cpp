@@ -220,8 +220,7 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
   }
   add_backlog_metrics(to, region, backlog);
   for (auto& mirror : backlog.mirrors)
-    if (!backlog.views_await_level) // zeros would mean that it is up to date
-      add_mirror_metrics(to, region.name, mirror, backlog);
+    add_mirror_metrics(to, region.name, mirror, backlog);
   gauge("troupe_entity_outbox_messages",
         "Unacknowledged messages and unfinished effects of local entities.",
         meter.outbox_messages);

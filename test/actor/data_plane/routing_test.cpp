@@ -1,3 +1,4 @@
+#include "local_only.hpp"
 #include <test/actor/plane_world.hpp>
 #include <test/catch.hpp>
 
@@ -190,8 +191,7 @@ TEST_CASE("routing: a type that cannot travel is refused before it does",
           "[actor][routing]") {
   world w{2};
   w.place(1, epoch{5}, doubler());
-  w.ask_message(2, caf::make_message(std::string{"k"},
-                                     caf::actor_cast<caf::actor>(w.router(2))));
+  w.ask_message(2, caf::make_message(std::string{"k"}, local_only{}));
   w.run();
   CHECK(w.answers == lines{"error unknown_type"});
 }
@@ -200,8 +200,8 @@ TEST_CASE("routing: an answer that cannot travel says that the outcome is "
           "unknown",
           "[actor][routing]") {
   world w{2};
-  w.place(1, epoch{5}, [](partition* self) -> caf::behavior {
-    return {[self](const std::string&, int) { return caf::actor{self}; }};
+  w.place(1, epoch{5}, [](partition*) -> caf::behavior {
+    return {[](const std::string&, int) { return local_only{}; }};
   });
   w.ask(2, std::string{"k"}, 1);
   w.run();

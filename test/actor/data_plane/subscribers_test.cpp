@@ -1,4 +1,5 @@
 // Actors of other nodes that a partition remembers, and writes to later.
+#include "local_only.hpp"
 #include <test/actor/plane_world.hpp>
 #include <test/catch.hpp>
 
@@ -57,7 +58,7 @@ TEST_CASE("subscribers: what cannot travel is a dead letter, not their end",
   paper w;
   w.subscribe();
   w.in_partition([&](partition* self) {
-    self->send(w.senders.at(0), caf::actor{self});
+    self->send(w.senders.at(0), local_only{});
     self->send(w.senders.at(0), std::string{"news"});
   });
   CHECK(w.answers == lines{"reader: news"});

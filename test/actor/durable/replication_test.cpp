@@ -70,7 +70,7 @@ struct noting_disk final : test::no_rows {
     };
   }
   std::optional<std::vector<std::string>>
-  read_missing(replication::gap& missing, bool) const override {
+  read_missing(replication::gap& missing) const override {
     read_at.push_back(book.last(missing.key));
     return std::nullopt;
   }

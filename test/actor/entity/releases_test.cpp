@@ -1,6 +1,8 @@
 // The examples of "Switch on something new" in the guide to schemas.
 #include "fixture.hpp"
 
+#include <test/protos/catalog.pb.h>
+
 namespace probe {
 
 namespace {

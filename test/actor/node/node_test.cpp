@@ -451,7 +451,7 @@ TEST_CASE("node: subscribers hear of messages that reached nobody",
 }
 
 TEST_CASE(
-    "node: [R-18] a subscriber that is slow misses events, and sees which",
+    "node: [R-18] a subscriber that is slow misses events, and gets a gap",
     "[actor][node]") {
   node n;
   auto r = n.spawn_region("r", doubler);
@@ -462,20 +462,22 @@ TEST_CASE(
     for (int i = 0; i < messages; ++i)
       CHECK(r.send(to_partition{9999, "k"}, 1) == errc::partition_out_of_range);
   };
-  std::vector<std::uint64_t> numbers;
-  auto hear = [&](std::size_t events) {
-    while (numbers.size() < events)
-      self->receive([&](const event& e) {
-        if (e.local())
-          numbers.push_back(e.seq());
-      });
+  auto next = [&] {
+    event out;
+    while (!out.local() && out.kind() != proto::EVENT_KIND_GAP)
+      self->receive([&](const event& e) { out = e; });
+    return out;
   };
   lose(5000);
-  hear(2000); // the others are the cluster's, or left out
+  auto first = next().seq();
+  auto last = first;
+  event gap;
+  while ((gap = next()).kind() != proto::EVENT_KIND_GAP)
+    REQUIRE(gap.seq() == ++last);
+  CHECK(last - first < 4096);
+  CHECK(std::stoul(gap.text()) >= 4999 - (last - first));
   lose(1);
-  while (numbers.back() < numbers.front() + 5000)
-    hear(numbers.size() + 1);
-  CHECK(numbers.size() <= 4097);
+  CHECK(next().seq() == first + 5000);
 }
 
 TEST_CASE(

@@ -135,12 +135,12 @@ TEST_CASE("observe: a slow observer gets one gap with the newest view",
   REQUIRE(seen.kinds.empty());
   caf::anon_send(blocker, caf::ok_atom::value);
   c.settle();
-  CHECK(seen.kinds.size() == troupe::view_feed::backlog_max);
+  CHECK(seen.kinds.size() == troupe::event_receivers::backlog_max);
   CHECK(seen.gaps == 1);
   check_owners(*seen.last, rooms);
   rooms.suspend(0);
   c.run_for(1s);
-  CHECK(seen.kinds.size() > troupe::view_feed::backlog_max);
+  CHECK(seen.kinds.size() > troupe::event_receivers::backlog_max);
   check_owners(*seen.last, rooms);
 }
 

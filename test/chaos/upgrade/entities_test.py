@@ -2,7 +2,6 @@
 
 Usage: test/python test/chaos/upgrade/entities_test.py BUILD_DIR OLD_BUILD_DIR"""
 
-import importlib
 import itertools
 import operator
 import sys
@@ -75,8 +74,6 @@ class Upgrade(ClusterCase):
         for i, build in (1, OLD), (2, OLD), (3, NEW), (1, NEW), (2, NEW):
             self.replace(i, build, 8)
         self.await_parked()
-        if self.get("/v1/status")["map_level"] < 15:
-            self.refuses("map level 15", "pending", "probe", "--pause")
 
         self.ctl("upgrade", "finish")
         self.add_work()
@@ -138,26 +135,6 @@ class Upgrade(ClusterCase):
             expected = list(range(1, count + 2))
             self.assertEqual(numbers(f"from{caller}", "steps"), expected)
             self.eventually(lambda: numbers(f"to{caller}", "notes") == expected)
-
-    def test_a_stuck_seal_finishes(self) -> None:
-        """The old release fails to log 250 MB of clients' cursors as one entry."""
-        client_type = importlib.import_module("troupe").Client
-        self.use(OLD, broken=False)
-        self.found(1)
-        if self.get("/v1/status")["map_level"] >= 15:
-            self.skipTest("only the release of map level 14 has this fault")
-        self.step("k0", "first", id=1, ballast_bytes=900_000)
-        for _ in range(280):
-            with client_type(f"{self.host}:8101", direct=False) as client:
-                client.call("probe", "k0", "probe.Read", {}, idempotency_key="read")
-        self.ctl("region", "probe", "--partitions", 8)
-        self.eventually(lambda: self.events().count("partition_failed") >= 3)
-        self.kill(1)
-        self.use(NEW, broken=False)
-        self.start(1)
-        self.eventually(lambda: "growing" not in self.get(REGION))
-        self.await_health()
-        self.assertEqual(self.entities()[0]["state"]["message"]["steps"], ["1"])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,5 @@
 """Replaces the bank of an earlier release by the current one, and back, while accounts
-send money to each other. Each then both asks and serves the other. Before version 0.3,
-the bank was untyped, and its program had the command `node`.
+send money to each other. Each then both asks and serves the other.
 
 Usage: test/python test/chaos/upgrade/typed_test.py BUILD_DIR OLD_BUILD_DIR"""
 
@@ -15,8 +14,6 @@ from typing import Any
 from harness import BUILD as NEW, ClusterCase
 
 OLD = Path(sys.argv.pop(1)).resolve()
-OLD_IS_TYPED = any("typed_partition" in source.read_text()
-                   for source in OLD.parents[1].glob("samples/bank/*pp"))
 ACCOUNTS = [f"a{n}" for n in range(24)]
 OPENING = 1_000_000
 
@@ -26,8 +23,7 @@ class Bank(ClusterCase):
     flags: list[str] = []
 
     def start_build(self, i: int, build: Path) -> None:
-        command = ["node"] if build == OLD and not OLD_IS_TYPED else []
-        self.program = [str(build / "samples/bank"), *command]
+        self.program = [str(build / "samples/bank")]
         self.start(i)
 
     def send(self, key: str, kind: str, **fields: Any) -> None:

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <test/proven_links.hpp>
 #include <troupe/cluster/map/codec.hpp>
 
 namespace troupe::model {
@@ -165,6 +166,7 @@ history::ask(log_ref log, question about,
     now = began + settings_.lease + settings_.margin + milliseconds{1};
   coordinator leader{settings_, {}};
   leader.lead(began, began, map);
+  test::prove_links(leader, map.nodes().size());
   raft::configuration members;
   for (auto& [id, node] : map.nodes()) {
     if (about.what != kind::leave || id != about.about)

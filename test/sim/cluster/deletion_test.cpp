@@ -65,16 +65,6 @@ TEST_CASE("deletion: the owner hears of it last, when the region is made again "
   }
 }
 
-TEST_CASE("deletion: not while an earlier release may be a member",
-          "[sim][regions]") {
-  auto options = on_one_node(1);
-  options.level = map_level_deletions - 1;
-  options.labelled = 0;
-  cluster c{options};
-  CHECK(delete_region(c, true) == errc::conflict);
-  CHECK(c.region().id == region_id{1});
-}
-
 TEST_CASE("deletion: who runs and does not host the region does not make it "
           "again",
           "[sim][regions]") {

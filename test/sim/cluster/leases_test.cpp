@@ -91,15 +91,11 @@ cluster_settings times_of(int preset) {
 } // namespace
 
 TEST_CASE("[P1] a node with a longer lease than the leader's has one owner's "
-          "time for it; a map that does not know it sees two",
+          "time for it",
           "[sim][scenario]") {
-  bool known = GENERATE(true, false);
   bool leader_too = GENERATE(false, true);
-  CAPTURE(known, leader_too);
-  cluster_options options;
-  options.nodes = 5;
-  options.level = known ? map_level_newest : 1;
-  cluster c{options};
+  CAPTURE(leader_too);
+  cluster c{5};
   auto& other = c.other_than(c.w.leader()->id());
   other.use(times_of(2));
   other.announce_restart(200ms);
@@ -111,11 +107,6 @@ TEST_CASE("[P1] a node with a longer lease than the leader's has one owner's "
   if (leader_too)
     c.w.leader()->crash();
   c.w.isolate(other.id());
-  if (!known) {
-    c.w.run_for(4s);
-    CHECK(c.w.reg().broken().find("while the lease of") != std::string::npos);
-    return;
-  }
   c.reach([&] { return c.runs_without(other.id()); }, 10s);
   c.w.stop_faults();
   c.calm(30s);

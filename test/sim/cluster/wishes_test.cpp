@@ -90,10 +90,8 @@ TEST_CASE("wishes: a flapping node does not make the map flap [AR-7]",
   CHECK(wishing_on(c, 4) == 2);
 }
 
-TEST_CASE(
-    "wishes: the first region with one raises the level of the map, and so "
-    "does a reserved node",
-    "[sim][wishes]") {
+TEST_CASE("wishes: they count in a cluster that has converted its map",
+          "[sim][wishes]") {
   auto options = wishing(3, 60s);
   options.level = 2;
   SECTION("region") {
@@ -105,7 +103,7 @@ TEST_CASE(
     options.region.wants.clear();
     options.reserved = true;
     cluster c{options};
-    c.reach([&] { return c.map().node(node_id{1})->reserved; });
+    CHECK(c.map().node(node_id{1})->reserved);
     CHECK(c.map().level() == map_level_newest);
     c.calm();
     for (auto& a : c.region().partitions)

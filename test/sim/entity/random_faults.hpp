@@ -8,7 +8,8 @@ using namespace std::chrono_literals;
 
 // Some runs have tiny limits, and some are upgraded halfway.
 inline world_options options_for(std::uint64_t seed) {
-  world_options options{.format = static_cast<partition_format>(14 + seed % 3)};
+  world_options options{.format = seed % 3 == 0 ? partition_format::oldest
+                                                : partition_format::newest};
   options.reads_slowly = seed % 3 == 2 && seed % 5 < 2;
   if (seed % 2 == 1)
     options.split = {1, 1000, 2000};

@@ -107,42 +107,11 @@ TEST_CASE("entities: a node refuses calls beyond its queue's limit",
   CHECK(results[errc::none] == 33);
 }
 
-TEST_CASE("entities: a full partition refuses growth, and nothing else",
-          "[sim][entity]") {
-  world w{1, {.format = partition_format::level_14}};
-  auto large = step(1);
-  large.set_ballast_bytes(1000);
-  REQUIRE(w.call<recorder>(k0, large).get());
-  auto& data = w.host_of(k0).data();
-  data.states().write(k3, std::string(10'000, 0));
-  using troupe::entities::joined_fields;
-  troupe::entities::write_list full{true};
-  full.put_record(troupe::entities::table::meta, {},
-                  joined_fields(0, 0, data.bytes_max() + 1, 0, 0,
-                                world::initial_partitions, 0, 0, 0, 0, 0, ""sv,
-                                troupe::entities::split_state::finished, ""sv));
-  data.apply(full.take());
-  auto refused = w.call<recorder>(k0, large).get();
-  CHECK(refused.code() == errc::overloaded);
-  CHECK_THAT(refused.why(), troupe::test::has_text("the entity's partition"));
-  CHECK(w.call<recorder>(k0, step(2)).get());
-  CHECK(w.erase<recorder>(k3).get());
-  CHECK(w.call<recorder>(k0, large).get());
-  large.set_ballast_bytes(20'000);
-  REQUIRE(w.call<recorder>(k0, large).get());
-  REQUIRE(!w.call<recorder>(k0, large).get());
-  for (unsigned node = 0; node < world::nodes; ++node)
-    w.raise_level(node); // which ends the limit
-  CHECK(w.call<recorder>(k0, large).get());
-}
-
 TEST_CASE("splits: the child's messages do not overtake the parent's "
           "[INV-SPLIT-5]",
           "[sim][entity]") {
   // With some seeds, the two are on different nodes.
-  auto format =
-      GENERATE(partition_format::level_14, partition_format::level_15);
-  world w{GENERATE(range(1U, 17U)), {.format = format}};
+  world w{GENERATE(range(1U, 17U))};
   constexpr unsigned child = world::initial_partitions;
   std::string moving = "a";
   while (troupe::partition_of(moving, 2 * child) != child)
@@ -158,10 +127,7 @@ TEST_CASE("splits: the child's messages do not overtake the parent's "
   REQUIRE(w.call<recorder>(moving, step(1, {k1})).get());
   w.set_writable(child, true);
   run();
-  REQUIRE(w.growth().phase
-          == (format == partition_format::level_15
-                  ? troupe::split_phase::none
-                  : troupe::split_phase::switching));
+  REQUIRE(w.growth().phase == troupe::split_phase::none);
   REQUIRE(w.call<recorder>(moving, step(2, {k1})).get());
   w.set_writable(1, true);
   run();

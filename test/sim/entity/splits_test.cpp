@@ -32,10 +32,10 @@ TEST_CASE("splits: undeliverable messages stop no split, and keep their order",
   CHECK(w.record_of(receiver).out_of_order() == 0);
 }
 
-TEST_CASE("splits: a large seal takes many small entries [INV-SPLIT-9]",
+TEST_CASE("splits: large inboxes take many small entries [INV-SPLIT-9]",
           "[sim][entity]") {
   constexpr unsigned keys = 40, copies = 3;
-  world w{1, {.format = partition_format::level_14}};
+  world w{1};
   {
     broken_handlers broken;
     for (unsigned i = 0; i < copies * keys; ++i) {
@@ -60,7 +60,7 @@ TEST_CASE("splits: a large seal takes many small entries [INV-SPLIT-9]",
 
 TEST_CASE("splits: many large cursors take many small entries [INV-SPLIT-9]",
           "[sim][entity]") {
-  world w{1, {.format = partition_format::level_14}};
+  world w{1};
   auto request = step(1);
   request.set_ballast_bytes(200'000);
   REQUIRE(w.call<recorder>(key_in(0), request).get());
@@ -77,8 +77,6 @@ TEST_CASE("splits: many large cursors take many small entries [INV-SPLIT-9]",
   w.begin_split();
   while (sum < 2'000'000 && w.growth().is_splitting())
     w.run_for(100ms);
-  for (unsigned node = 0; node < world::nodes; ++node)
-    w.raise_level(node);
   w.restart(0);
   run_until_quiet(w);
   CHECK(sum > 16'000'000);

@@ -249,7 +249,7 @@ TEST_CASE("views: they follow the states through faults, splits, upgrades and "
     ledger no_calls;
     std::optional<backup_taker> backups{std::in_place, run.w, no_calls};
     for (int i = 0; i < 1200; ++i) {
-      if (i > 900)
+      if (i > 700)
         backups->step();
       run.step();
     }

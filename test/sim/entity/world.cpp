@@ -171,9 +171,7 @@ private:
     std::erase_if(running_, [&](auto& one) {
       auto& entry = *one.task;
       auto fate = world_.service(entry);
-      if (fate == effect_fate::hangs
-          || (fate == effect_fate::fails
-              && !owner->data().has(capability::paged_queues)))
+      if (fate == effect_fate::hangs)
         return false;
       if (entry.awaited)
         end_request(entry, fate);
@@ -271,10 +269,8 @@ world::world(std::uint64_t seed, world_options options)
       now_{troupe::wall_time{400'000h}, 1h},
       options_(options),
       dispatchers_(nodes) {
-  for (auto& one : node_maps_) {
+  for (auto& one : node_maps_)
     one.growth = growth();
-    one.reads_slowly = options.reads_slowly;
-  }
   for (unsigned node = 0; node < nodes; ++node)
     restart_node(node);
   for (unsigned p = 0; p < initial_partitions; ++p)
@@ -318,9 +314,10 @@ void world::receive(const std::shared_ptr<dispatcher>& from,
   std::string reply;
   troupe::failure refused;
   to.step([&] {
-    refused = batch.kind == request_kind::impatient_batch
-                  ? to.owner->run_cached(batch.bytes, reply)
-                  : to.owner->run_batch(batch.bytes, reply);
+    refused =
+        batch.kind == request_kind::impatient_batch && options_.reads_slowly
+            ? to.owner->run_cached(batch.bytes, reply)
+            : to.owner->run_batch(batch.bytes, reply);
   });
   if (refused) {
     REQUIRE((refused.detail == is_being_split.bytes

@@ -177,10 +177,8 @@ private:
       return growth.layout;
     }
     bool is_durable(std::string_view) override { return true; }
-    bool takes_impatient_batches() override { return reads_slowly; }
-    bool reads_slowly = false;
     std::size_t applied = 0;
-    partition_format format = partition_format::level_14;
+    partition_format format = partition_format::oldest;
     troupe::region_growth growth;
   };
   struct packet {

@@ -109,7 +109,7 @@ bool bad_day::compact() {
       secrets.push_back(workload::secret_of(one));
   if (auto secret = work_.empty_purse(*site_))
     secrets.push_back(*secret);
-  if (!site_->scrub(plan_.forces_compaction || plan_.map_level >= 16))
+  if (!site_->scrub())
     return false;
   for (auto& region : site_->region_names())
     for (troupe::partition_id p = 0; p < site_->layout(region).count; ++p)
@@ -187,12 +187,9 @@ void bad_day::restore(std::chrono::milliseconds downtime) {
   site_->cluster.run_until([&] { return site_->has_running("account"); });
   // A rebuild cannot overwrite the rows of a time that has not come yet.
   std::erase_if(outside.rows, [&](auto& one) {
-    return plan_.map_level < 16
-           || std::cmp_greater(one.second.version,
-                               1000 * site_->cluster_time_ms());
+    return std::cmp_greater(one.second.version,
+                            1000 * site_->cluster_time_ms());
   });
-  if (plan_.map_level < 16) // nothing reports a stale mirror
-    site_->command_mirror(proto::ViewCommand::ACTION_REBUILD);
 }
 
 // As in a failover to a standby that is behind.

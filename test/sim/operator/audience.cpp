@@ -73,7 +73,7 @@ void audience::expect_gaps() {
   expects_gaps_ = true;
 }
 
-void audience::audit(bool has_level) {
+void audience::audit() {
   expect_gaps();
   is_pulsing_.reset();
   site_.cluster.run_for(5s);
@@ -81,18 +81,12 @@ void audience::audit(bool has_level) {
     require(one->violation.empty(), one->key, one->violation);
   for (auto& one : listeners_) {
     require(one->violation.empty(), one->key, one->violation);
-    if (!has_level) {
-      require(one->refusal.find("map level 16") != std::string::npos, one->key,
-              "its refusal does not name the level: " + one->refusal);
-      continue;
-    }
     auto books = site_.cluster.call<new_account>(one->key, Get{}).get();
     require(one->is_live && one->last == books->pulses(), one->key,
             "it lacks the last publication; " + one->refusal);
   }
-  if (has_level)
-    require(site_.subscribers("account") == listeners_.size(), "all keys",
-            "the accounts list other subscribers");
+  require(site_.subscribers("account") == listeners_.size(), "all keys",
+          "the accounts list other subscribers");
 }
 
 } // namespace firm

@@ -22,8 +22,8 @@ public:
   /// From now on, subscribers may get gaps.
   void expect_gaps();
   /// Throws unless each stream is complete, and the accounts list exactly
-  /// these subscribers. Below map level 16, all must have been refused.
-  void audit(bool has_level);
+  /// these subscribers.
+  void audit();
 
 private:
   struct listener : troupe::test::stream_check {

@@ -36,10 +36,9 @@ void bad_day::run(pair_set& met) {
   apply_remedies();
   for (auto& one : work_.pieces)
     work_.audit(*site_, one);
-  if (plan_.map_level >= 16)
-    check_mirror();
+  check_mirror();
   if (audience_)
-    audience_->audit(plan_.map_level >= 16);
+    audience_->audit();
   // Nothing is suspended or unfinished now, so this one has no excuse.
   if (std::ranges::count(plan_.actions, action::compact) > 0 && !compact())
     throw violation{"commands", "compact", "it fails without a cause"};
@@ -168,21 +167,18 @@ static std::string text_of(const health_report& report) {
 }
 
 // The conditions that lead an operator to this work.
-static std::vector<std::string> conditions_for(const piece& one,
-                                               bool has_journal) {
+static std::vector<std::string> conditions_for(const piece& one) {
   switch (one.kind) {
   case work_kind::message:
     return {"messages_parked", "messages_stalled", "messages_overdue"};
   case work_kind::timer:
     return {"messages_parked", "timers_overdue"};
   case work_kind::job:
-    if (has_journal)
-      return {"job_stalled"};
-    [[fallthrough]];
+    return {"job_stalled"};
   case work_kind::effect:
     return {"effect_unfinished", "effects_overdue"};
   case work_kind::transaction:
-    if (has_journal && one.order.form() == Order::UNDOES)
+    if (one.order.form() == Order::UNDOES)
       return {"receipts_overdue"};
     return {"entities_held"};
   case work_kind::mirror:
@@ -208,9 +204,9 @@ void bad_day::check_reports() {
           || (one->waits_for == obstacle::account_stops
               && report.contains("partition_suspended"));
       return !one->is_excused && !is_hidden && !report.contains("work_paused")
-             && std::ranges::none_of(
-                 conditions_for(*one, plan_.map_level >= 16),
-                 [&](auto& id) { return report.contains(id); });
+             && std::ranges::none_of(conditions_for(*one), [&](auto& id) {
+                  return report.contains(id);
+                });
     });
     if (silent == waiting.end())
       return;
@@ -230,10 +226,10 @@ void bad_day::remedy(const std::string& condition, const std::string& text) {
     random_.below(2) == 0 ? site_->deploy(release::current) : delete_coupons();
   } else if (condition == "messages_parked") {
     repair(message, timer);
-  } else if (condition == "effect_unfinished" && plan_.map_level >= 16) {
+  } else if (condition == "effect_unfinished") {
     repair(effect);
-  } else if (condition == "effect_unfinished" || condition == "job_stalled") {
-    plan_.map_level >= 16 ? repair(job) : repair(effect, job);
+  } else if (condition == "job_stalled") {
+    repair(job);
     if (text.contains("differs from its journal"))
       site_->deploy_job(!has_changed_job);
     if (site_->running_release() == release::old

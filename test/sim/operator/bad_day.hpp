@@ -44,10 +44,8 @@ public:
     bool time_goes_back = false; // at its jump, which then returns
     /// Further jobs wait, more than the outbox window takes.
     bool floods = false;
-    /// Below 16, jobs have no journal.
     std::uint32_t map_level = troupe::map_level_newest;
     bool finishes_upgrade = false; // once the work has stalled
-    bool forces_compaction = false;
   };
 
   bad_day(std::uint64_t seed, plan what);

@@ -262,15 +262,13 @@ void deployment::finish_upgrade() {
   machines().command(request, "the upgrade");
 }
 
-bool deployment::scrub(bool is_forced) {
+bool deployment::scrub() {
   bool is_complete = true;
   for (auto& name : region_names()) {
     auto report = pending(name, proto::PendingCommand::ACTION_COUNT);
-    bool is_refused = !report.missed().empty();
     for (auto& group : report.groups())
-      is_refused = is_refused || group.unjournalled_jobs() > 0;
-    if (is_refused && !is_forced)
-      return false;
+      if (group.unjournalled_jobs() > 0)
+        return false;
   }
   cluster.run_for(entities::scrub_age + 1s);
   for (auto& name : region_names())
@@ -415,13 +413,12 @@ deployment::deployment(std::uint64_t seed, const backup& saved, bool holds_work,
       auto state = one.states[p];
       if (holds_work)
         hold_work(state);
-      if (saved.map_level >= map_level_stale_mirrors)
-        storage::put_entry(
-            state, std::string{entities::list_header}
-                       + entities::joined_fields(
-                           entities::table::meta, entities::restored_key,
-                           holds_work ? std::string_view{}
-                                      : entities::restored_for_good));
+      storage::put_entry(state,
+                         std::string{entities::list_header}
+                             + entities::joined_fields(
+                                 entities::table::meta, entities::restored_key,
+                                 holds_work ? std::string_view{}
+                                            : entities::restored_for_good));
       put_last_entry(state, last);
       target.add_nodes(machines().at(p % nodes).id.value);
       machines().live(p % nodes).plane().replication()->install(

@@ -85,7 +85,7 @@ public:
   void finish_upgrade();
   /// The steps of `compact` that erase copies. False: it reports a failure, or
   /// copies that it has kept.
-  bool scrub(bool is_forced);
+  bool scrub();
   backup back_up();
   /// The values of a partition's records, as a backup would have them.
   std::vector<std::string> records(const std::string& name,

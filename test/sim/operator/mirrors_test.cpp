@@ -228,6 +228,9 @@ TEST_CASE_METHOD(mirrored_firm,
     CHECK_THAT(reported("mirror_stale"), has_text("another owner"));
     CHECK(outside.rows["later"].state);
     CHECK_FALSE(outside.rows["rehearsed"].state);
+    outside.owner.clear(); // its owner will notice, and load it again
+    site->cluster.run_for(2min);
+    CHECK(outside.owner.empty());
     site->command_mirror(command::ACTION_REBUILD, true);
     site->cluster.run_for(30s);
   }

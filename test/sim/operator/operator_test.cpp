@@ -67,8 +67,7 @@ TEST_CASE("operator: a resumption after a restore reaches the child of a split",
         == "");
 }
 
-TEST_CASE("operator: a brief jump of the time repeats no call of a job without "
-          "a journal",
+TEST_CASE("operator: a brief jump of the time repeats no call of a job",
           "[sim][operator]") {
   auto seed = GENERATE(1, 2, 3);
   CHECK(fault_in(seed, {.kinds = {work_kind::job},
@@ -76,8 +75,7 @@ TEST_CASE("operator: a brief jump of the time repeats no call of a job without "
                         .crashes = false,
                         .job_obstacle = obstacle::account_stops,
                         .job_form = Order::DIRECT,
-                        .time_returns = true,
-                        .map_level = 15})
+                        .time_returns = true})
         == "");
 }
 
@@ -131,45 +129,30 @@ TEST_CASE("operator: a restored cluster knows that a region was deleted",
         == "");
 }
 
-TEST_CASE("operator: subscriptions need a finished upgrade",
-          "[sim][operator]") {
-  CHECK(fault_in(1, {.kinds = {work_kind::subscription},
-                     .actions = {action::roll_back},
-                     .map_level = 15})
-        == "");
-}
-
 TEST_CASE("operator: waiting jobs stop no others", "[sim][operator]") {
-  auto plan = job_plan({}, false, obstacle::ledger_stops, Order::PLAIN,
-                       GENERATE(15, 16));
+  auto plan = job_plan({}, false, obstacle::ledger_stops, Order::PLAIN);
   plan.floods = true;
   CHECK(fault_in(1, plan) == "");
 }
 
-TEST_CASE("operator: jobs obey commands, also without a journal",
+TEST_CASE("operator: jobs obey commands, also during an upgrade",
           "[sim][operator]") {
   auto what = GENERATE(action::pause, action::drop, action::compact);
   auto plan = job_plan({what}, what == action::compact, obstacle::ledger_stops,
-                       Order::SETTLES, GENERATE(15, 16));
-  plan.finishes_upgrade = plan.map_level == 15 && GENERATE(false, true);
+                       Order::SETTLES, GENERATE(16, 17));
+  plan.finishes_upgrade = plan.map_level == 16 && GENERATE(false, true);
   CHECK(fault_in(1, plan) == "");
 }
 
-// These also show that the oracles find such faults.
-TEST_CASE("operator: some faults need a journal", "[sim][operator]") {
-  auto check = [](bad_day::plan plan, const std::string& without) {
-    plan.forces_compaction = true;
-    CHECK(fault_in(1, plan) == "");
-    plan.map_level = 15;
-    CHECK_THAT(fault_in(1, plan), troupe::test::has_text(without));
-  };
+TEST_CASE(
+    "operator: a job's journal outlasts crashes, restores and compactions",
+    "[sim][operator]") {
   using enum obstacle;
-  check(job_plan({}, true, ledger_stops, Order::PICKS),
-        "it has picked two parcels");
-  check(job_plan({action::restore}, false, broken_code, Order::PLAIN),
-        "it was given up");
-  check(job_plan({action::compact}, true, ledger_stops, Order::SETTLES),
-        "it was given up");
+  auto plan =
+      GENERATE(job_plan({}, true, ledger_stops, Order::PICKS),
+               job_plan({action::restore}, false, broken_code, Order::PLAIN),
+               job_plan({action::compact}, true, ledger_stops, Order::SETTLES));
+  CHECK(fault_in(1, plan) == "");
 }
 
 } // namespace firm

@@ -248,7 +248,8 @@ inline void guard_rows(bool writes) {
     throw std::runtime_error{"it is down"};
   if (!guard)
     return;
-  if (outside.owner.empty() || guard->may_take() == claim::any
+  if ((outside.owner.empty() && guard->may_take() != claim::nothing)
+      || guard->may_take() == claim::any
       || (guard->may_take() == claim::lineage
           && guard->lineage() == outside.lineage)) {
     auto earlier = std::exchange(outside.owner, guard->owner());

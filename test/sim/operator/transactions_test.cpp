@@ -1,34 +1,9 @@
-// What an upgrade and a compaction do to transactions.
+// What a suspension and a compaction do to transactions.
 #include <test/catch.hpp>
 
 #include "workload.hpp"
 
 namespace firm {
-
-// With holds, the account records the result. With the undo, the ledger does.
-TEST_CASE("operator: a transaction with an undo runs once, although it is "
-          "repeated after an upgrade",
-          "[sim][operator]") {
-  outside = {};
-  deployment site{1, 15};
-  Transfer transfer;
-  auto& order = *transfer.mutable_order();
-  order.set_form(Order::BEGINS_AT_RECEIVER);
-  order.set_receiver("shop");
-  order.mutable_book()->set_cents(1);
-  auto pay = [&](const char* key) {
-    site.cluster.call<new_account>("alice", transfer)
-        .idempotency_key(key)
-        .get()
-        .value();
-    return site.cluster.call<ledger>("shop", Get{}).get()->cents();
-  };
-  CHECK(pay("before") == 1);
-  site.finish_upgrade();
-  CHECK(pay("after") == 2);
-  CHECK(pay("before") == 2);
-  CHECK(pay("after") == 2);
-}
 
 TEST_CASE(
     "operator: a job waits for a transaction that holds nothing [INV-JOB-2]",
@@ -50,6 +25,23 @@ TEST_CASE(
     CHECK_NOTHROW(work.audit(site, one));
 }
 
+TEST_CASE("operator: a job whose code has changed is reported at once",
+          "[sim][operator]") {
+  outside = {};
+  deployment site{1, troupe::map_level_newest};
+  auto began = site.cluster.now();
+  outside.broken.insert(work_kind::job);
+  workload{}.start(site, work_kind::job, obstacle::broken_code,
+                   Order::NOTIFIES);
+  site.cluster.run_for(1s);
+  CHECK_FALSE(site.health().contains("job_stalled"));
+  site.deploy_job(true);
+  site.cluster.run_for(3s);
+  CHECK(site.health().contains("job_stalled"));
+  CHECK(site.cluster.now() - began < 30s);
+  site.deploy_job(false);
+}
+
 TEST_CASE("operator: a compaction keeps only unfinished work that quotes an "
           "erased entity",
           "[sim][operator]") {
@@ -61,7 +53,7 @@ TEST_CASE("operator: a compaction keeps only unfinished work that quotes an "
   auto& job = work.start(site, work_kind::job, obstacle::broken_code, form);
   site.cluster.call<ledger>(job.order.receiver(), Books{}).get().value();
   REQUIRE(work.empty_purse(site));
-  CHECK(site.scrub(false) == (form == Order::PLAIN));
+  CHECK(site.scrub() == (form == Order::PLAIN));
   CHECK_FALSE(work.has_finished(site, job).value());
 }
 

@@ -90,7 +90,6 @@ TEST_CASE("paged table: index entries are evicted before states") {
   test::stored_partition stored;
   entities::store data{stored.source.get()};
   data.begin_entry({epoch{1}, 1});
-  data.upgrade_to(entities::partition_format::level_15);
   auto& entries = data.views().records;
   for (int n = 1000; n < 1100; ++n) {
     data.states().write(std::to_string(n), "state");
@@ -112,7 +111,6 @@ TEST_CASE("paged table: a mirror's marks are evicted no sooner than states") {
   test::stored_partition stored;
   entities::store data{stored.source.get()};
   data.begin_entry({epoch{1}, 1});
-  data.upgrade_to(entities::partition_format::level_15);
   proto::ViewDefinition definition;
   definition.set_kind(proto::ViewDefinition::KIND_MIRROR);
   definition.set_name("copy");

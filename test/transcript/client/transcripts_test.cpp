@@ -6,15 +6,15 @@
 
 #include <test/catch.hpp>
 #include <troupe/cluster/client/client_core.hpp>
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/protocol/frame_reader.hpp>
-#include <troupe/runtime/log/bytes.hpp>
 
 using namespace troupe;
 
 namespace {
 
 std::string hex_word(std::string_view bytes) {
-  return bytes.empty() ? "-" : disk::to_hex(bytes);
+  return bytes.empty() ? "-" : to_hex(bytes);
 }
 
 class transcript_runner : private clients::ports {
@@ -38,7 +38,7 @@ private:
   std::string next_bytes() {
     std::string bytes;
     if (auto word = next<std::string>(); word != "-")
-      REQUIRE(disk::from_hex(word, bytes));
+      REQUIRE(from_hex(word, bytes));
     return bytes;
   }
   std::string_view next_name() {

@@ -108,14 +108,13 @@ TEST_CASE("toml: files are taken as editors save them", "[unit][config]") {
   written_file empty{""};
   CHECK(read_toml(empty.path)->all.as<toml_value::table>()->empty());
   CHECK(complaint_about("a\0=\0\1\0"s)
-        == " is UTF-16 or UTF-32; save it as UTF-8");
+        == ":1 is not UTF-8 text; save it as UTF-8");
   CHECK(complaint_about("\xff\xfe"s + "a\0"s)
-        == " is UTF-16 or UTF-32; save it as UTF-8");
+        == ":1 is not UTF-8 text; save it as UTF-8");
   CHECK(complaint_about("a = 1\nb = \"M\xfc\"\n")
-        == ":2 has a character that is not UTF-8, but Latin-1 or the like; "
-           "save it as UTF-8");
+        == ":2 is not UTF-8 text; save it as UTF-8");
   CHECK(complaint_about("abc\0def"s)
-        == " is not a text file; check that it is the right file");
+        == ":1 is not UTF-8 text; save it as UTF-8");
   CHECK(complaint_about("a = 1\rb = 2\r")
         == ":1: key-value pair: expected '\\n' after '\\r', saw 'b'; save it "
            "with the line ends of Unix or Windows");

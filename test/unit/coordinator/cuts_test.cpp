@@ -79,7 +79,6 @@ TEST_CASE("cuts: a move that could not end is refused", "[unit][coordinator]") {
   CHECK(refused(2, 3).starts_with("'n3' has no link to 'n2'"));
   CHECK(refused(1, 3).empty());
   proto::MapEntry entry;
-  entry.add_commands()->mutable_raise_level()->set_level(map_level_copies);
   auto& change = *entry.add_commands()->mutable_configure_region();
   change.set_region("r");
   change.set_copies_min(3);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <test/catch.hpp>
+#include <test/proven_links.hpp>
 
 #include <troupe/cluster/coordinator/coordinator.hpp>
 #include <troupe/cluster/map/codec.hpp>
@@ -37,6 +38,7 @@ struct coordinator_lab {
     }
     map = troupe::shard_map::found("c", founders, troupe::log_index{1});
     leader.lead(now, now, map);
+    troupe::test::prove_links(leader, nodes + 4); // some may join
     troupe::proto::MapEntry entry;
     for (std::uint64_t id = 1; id <= nodes; ++id)
       add_up(entry, id);

@@ -15,8 +15,6 @@ struct uneven_lab : coordinator_lab {
       return std::vector{node_id{1}, node_id{2},
                          std::max(row(p).owner, node_id{3})};
     });
-    for (const auto& [id, node] : map.nodes())
-      leader.reads(id, map_level_newest);
   }
 
   std::ptrdiff_t learners_after(std::chrono::seconds span) {

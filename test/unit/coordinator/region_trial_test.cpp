@@ -69,32 +69,16 @@ TEST_CASE("coordinator: a change of a region is planned as it would be made, "
   }
 }
 
-TEST_CASE("coordinator: options that an older release does not know wait for "
-          "the end of the upgrade",
+TEST_CASE("coordinator: an unknown overrun policy is refused",
           "[unit][coordinator]") {
   coordinator_lab l{3};
   proto::ConfigureRegion cmd;
   cmd.set_region("r");
-  switch (GENERATE(0, 1, 2)) {
-  case 0:
-    cmd.set_keep_running(false);
-    break;
-  case 1:
-    cmd.set_overrun(0);
-    break;
-  default:
-    cmd.mutable_roles();
-  }
+  cmd.set_overrun(0);
   CHECK(ask(l, cmd).code() == 0);
-  auto wrong = cmd;
-  wrong.set_overrun(3);
-  CHECK(ask(l, wrong).code()
+  cmd.set_overrun(3);
+  CHECK(ask(l, cmd).code()
         == static_cast<std::uint32_t>(errc::invalid_setting));
-  l.map = shard_map::found("c", {}, log_index{l.at}, 4096, 1);
-  auto reply = ask(l, cmd);
-  CHECK(reply.code() == static_cast<std::uint32_t>(errc::conflict));
-  CHECK(reply.hint() == "finish the upgrade first: troupectl upgrade finish");
-  CHECK(l.leader.try_region(cmd, l.map).reply.hint() == reply.hint());
 }
 
 TEST_CASE("coordinator: a durable region does not keep running when cut off",

@@ -1,4 +1,5 @@
 #include <test/catch.hpp>
+#include <test/proven_links.hpp>
 
 #include <troupe/cluster/coordinator/coordinator.hpp>
 
@@ -27,6 +28,7 @@ struct fixture {
                              log_index{1}, 4096, level)) {
     members.voters = {node_id{1}, node_id{2}, node_id{3}};
     leader.lead(now, now, map);
+    troupe::test::prove_links(leader, 3);
     proto::MapEntry entry;
     for (std::uint64_t id = 1; id <= nodes; ++id) {
       auto& up = *entry.add_commands()->mutable_node_up();
@@ -234,9 +236,9 @@ TEST_CASE("coordinator: events tell a drain from balance and from a wish",
 TEST_CASE("coordinator: a node of an earlier release keeps the level from "
           "rising, and is refused once it has risen",
           "[unit][coordinator]") {
-  fixture f{2, 2};
+  fixture f{2, map_level_oldest};
   proto::CommandRequest earlier;
-  earlier.set_level(2);
+  earlier.set_level(map_level_oldest);
   auto& up = *earlier.mutable_map()->mutable_node_up();
   up.set_node(3);
   up.set_incarnation(1);
@@ -247,10 +249,10 @@ TEST_CASE("coordinator: a node of an earlier release keeps the level from "
   raise.mutable_map()->mutable_raise_level();
   f.leader.reads(node_id{1}, map_level_newest);
   f.leader.reads(node_id{2}, map_level_newest);
-  f.leader.reads(node_id{3}, 2);
+  f.leader.reads(node_id{3}, map_level_oldest);
   CHECK(f.ask(raise).detail()
-        == "'c' runs a release that supports levels up to 2");
-  CHECK(f.map.level() == 2);
+        == "'c' runs a release that supports levels up to 16");
+  CHECK(f.map.level() == map_level_oldest);
   f.leader.reads(node_id{3}, map_level_newest);
   CHECK(f.code(f.ask(raise)) == errc::none);
   CHECK(f.map.level() == map_level_newest);
@@ -258,11 +260,8 @@ TEST_CASE("coordinator: a node of an earlier release keeps the level from "
   CHECK(f.ask(earlier).hint() == "start the release that the other nodes run");
 }
 
-TEST_CASE("coordinator: events say who asked, and below level 5 no entry holds "
-          "what earlier releases do not know",
-          "[unit][coordinator]") {
-  auto level = GENERATE(4u, 5u);
-  fixture f{3, level};
+TEST_CASE("coordinator: events say who asked", "[unit][coordinator]") {
+  fixture f;
   f.balance();
   f.events.clear();
   proto::CommandRequest what;
@@ -293,17 +292,18 @@ TEST_CASE("coordinator: events say who asked, and below level 5 no entry holds "
   f.apply(gone);
   what.mutable_forget()->set_node("c");
   CHECK(f.code(f.ask(what)) == errc::none);
-  bool knows = level >= 5;
-  CHECK(f.causes(proto::EVENT_KIND_REGION_CONFIGURED)
-        == (knows ? alice : std::set<std::string>{"asked for"}));
-  CHECK(f.causes(proto::EVENT_KIND_NODE_LEFT)
-        == (knows ? alice : std::set<std::string>{"leave"}));
-  int causes = 0;
-  for (auto& entry : f.log)
-    for (auto& command : entry.commands())
-      causes += !command.configure_region().cause().empty()
-                || !command.node_left().cause().empty();
-  CHECK(causes == (knows ? 2 : 0));
+  CHECK(f.causes(proto::EVENT_KIND_REGION_CONFIGURED) == alice);
+  CHECK(f.causes(proto::EVENT_KIND_NODE_LEFT) == alice);
+}
+
+TEST_CASE("coordinator: an old map is raised before anything else, without "
+          "waiting for any member [INV-UPGRADE-3]",
+          "[unit][coordinator]") {
+  fixture f{1, GENERATE(1u, 15u)};
+  f.settle(2s); // long enough to place the partitions
+  REQUIRE(f.log.size() >= 2);
+  REQUIRE(f.log[1].commands_size() == 1);
+  CHECK(f.log[1].commands(0).raise_level().level() == map_level_newest);
 }
 
 TEST_CASE("coordinator: a node that was admitted and never came up is given up",

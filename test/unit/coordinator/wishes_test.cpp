@@ -272,33 +272,3 @@ TEST_CASE("coordinator: a start that failed is tried on a node that suits the "
   all(l);
   CHECK(l.row(p).owner == node_id{4});
 }
-
-TEST_CASE("coordinator: wishes wait for the end of the upgrade",
-          "[unit][coordinator]") {
-  coordinator_lab l{3};
-  l.map = shard_map::found("c", {{node_id{1}, "u1", "n1", ""}}, log_index{l.at},
-                           4096, 5);
-  proto::CommandRequest what;
-  auto& cmd = *what.mutable_map()->mutable_configure_region();
-  cmd.set_region("r");
-  if (GENERATE(true, false))
-    cmd.mutable_wants();
-  else
-    cmd.set_spill_ms(1);
-  l.leader.request(l.now, {node_id{1}, 7}, what, l.map);
-  auto answers = l.leader.take_answers();
-  REQUIRE(answers.size() == 1);
-  CHECK(answers[0].reply.hint()
-        == "finish the upgrade first: troupectl upgrade finish");
-  // A node of this release is let in, and others can read the entry.
-  proto::MapEntry up;
-  coordinator_lab::add_up(up, 1, 2);
-  up.mutable_commands(0)->mutable_node_up()->set_reserved(true);
-  *what.mutable_map() = up.commands(0);
-  what.set_level(map_level_newest);
-  l.leader.request(l.now, {node_id{1}, 8}, what, l.map);
-  auto entry = l.next();
-  REQUIRE(entry);
-  for (auto& command : entry->entry.commands())
-    CHECK_FALSE(command.node_up().reserved());
-}

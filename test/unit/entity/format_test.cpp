@@ -59,12 +59,7 @@ TEST_CASE("entity format: the stored bytes are fixed", "[unit][entity]") {
   put_entry("val");
   data.timers().put("k", "t", {troupe::wall_time{5ms}, 2ms, "R", "p"},
                     troupe::wall_time{5ms});
-  queue inbox{{"k"}};
-  data.queues().add(inbox, {.type = "N",
-                            .payload = "p",
-                            .name = "t",
-                            .position = {{}, data.next_item_number()}});
-  data.queues().save(inbox);
+  data.next_item_number();
   data.window().put({{7, 1}, {target_kind::entity, 3, "r"}, "k", "N", "p"});
   data.put_source("r/0", {7, 4});
   data.clients().put("c", {9, troupe::wall_time{6ms}, {}, 7ms});
@@ -72,40 +67,47 @@ TEST_CASE("entity format: the stored bytes are fixed", "[unit][entity]") {
                       {troupe::wall_time{8ms}, 3, {}, "R", "p", "k", 12ms});
   data.running = 10ms;
   data.timers().latest_time = troupe::wall_time{11ms};
-  CHECK(data.snapshot() == with_times(every_table));
+  // It has further metadata, and no old inbox.
+  auto expected = with_times(every_table);
+  boost::replace_first(expected, "M\0\21"s, "M\0\31"s);
+  boost::replace_first(expected, "\12\13"s, "\12\13\0\0\0\0\1\1\0\20"s);
+  boost::replace_first(expected, "Q\3\1k\1\6\1N\1p\1t"s, "");
+  CHECK(data.snapshot() == expected);
 
   store replica{empty.source.get()};
   replica.apply(data.take_writes());
-  CHECK(replica.snapshot() == with_times(every_table));
+  CHECK(replica.snapshot() == expected);
 
   put_entry(std::nullopt);
   data.states().write("k", std::nullopt);
   data.timers().erase("k", "t");
-  data.queues().remove(inbox, data.queues().read(inbox, 1).at(0));
-  data.queues().save(inbox);
   data.window().take({7, 1});
   data.recorded().expire(troupe::wall_time{2h}, data.running = 2h, {});
   data.clients().expire(data.running, 0, 1);
   data.running = 10ms;
   replica.apply(data.take_writes());
   CHECK(replica.snapshot()
-        == "TE\1M\0\21\6\1\0\0\0\4\6\1\7\2\1\1k\2\0\12\13S\3r/0\2\7\4"s);
+        == "TE\1M\0\31\6\1\0\0\0\4\6\1\7\2\1\1k\2\0\12\13"
+           "\0\0\0\0\0\1\0\20S\3r/0\2\7\4"s);
   CHECK(replica.bytes() == 0);
   CHECK_THROWS_WITH(replica.apply("TE\2"),
                     troupe::test::has_text("newer release"));
 }
 
-TEST_CASE("entity format: parked messages move to fixed paged records",
-          "[unit][entity]") {
+TEST_CASE("entity format: the records of a queue are fixed", "[unit][entity]") {
   store data{nullptr};
-  data.apply("TE\1Q\3\1k\1\6\1N\1p\1t");
-  data.upgrade_to(partition_format::level_15);
-  data.resident().move_page(data.queues(), 64, troupe::wall_time{5ms});
-  CHECK_FALSE(data.is_upgrading());
+  queue inbox{{"k"}};
+  inbox.is_parked = true;
+  data.queues().add(inbox, {.type = "N",
+                            .payload = "p",
+                            .name = "t",
+                            .since = troupe::wall_time{5ms},
+                            .position = {{}, 1}});
+  data.queues().save(inbox);
   auto id = "\1k\1\0\0\0"s, zero = "\200\0\0\0\0\0\0\0"s;
   CHECK(data.snapshot().ends_with(
       "\12\3\1\0\0\1\1\243\1\1\1\0\0"s // the totals, in the meta record
-      + "\0\1\0"s                      // no states, and all are counted
+      + "\0\1\0\20"s // no states, all are counted, and the format
       + "H\6" + id + "\16\1\1\243\1\0\1\1r\0\1\0\0\0\0"s + "U\27" + id + 'i'
       + zero + "\0\0\0\0\0\0\0\1\15\1N\0\1t\5\0\0\0\243\1\0\0"s + "U\10" + id
       + "nt\3\1\1p" + "W\20\1r" + zero + id + '\0'));
@@ -167,13 +169,10 @@ TEST_CASE("entity format: a trace context follows the fields of a message",
   auto parent =
       "00-" + std::string(32, 'a') + '-' + std::string(16, 'b') + "-01";
   troupe::trace_context trace{parent, "v=1"};
-  auto records = "Q\3\1k\1\100\1N\1p\0\72"s + parent + "v=1"
-                 + "O\2\7\1\107\0\1r\3\1k\1N\1p\0\0\72"s + parent + "v=1";
+  auto records = "O\2\7\1\107\0\1r\3\1k\1N\1p\0\0\72"s + parent + "v=1";
   store data{nullptr};
   data.apply("TE\1" + records);
   CHECK(data.window().entries().at({7, 1})->trace.packed() == trace.packed());
-  auto inbox = data.queues().get({"k"});
-  CHECK(data.queues().read(inbox, 1).at(0).trace.packed() == trace.packed());
   CHECK(data.snapshot().ends_with(records));
 }
 

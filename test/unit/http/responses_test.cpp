@@ -92,7 +92,8 @@ struct varied_backend : fake_backend {
                 std::function<void(activity_by_node)> done) override {
     auto one = from_text<troupe::proto::NodeActivity>(R"(
       cpu: 0.12345 memory_bytes: 1 memory_limit_bytes: 2 disk_free_bytes: 3
-      disk_bytes: 4 steps {calls_per_second: 1.1 request_counts: [1, 2, 3]}
+      disk_bytes: 4 steps {calls_per_second: 1.1 request_counts: [1, 2, 3]
+      request_seconds: [5e-7, 6e-6, 3e-5]}
       steps {} regions {region: 'r' calls_per_second: 2 errors_per_second: 1
       late_timers: 1 outbox_messages: 2 parked_messages: 3})");
     done({{"n1", one}, {"n2", one}});

@@ -90,23 +90,15 @@ TEST_CASE("json body: what editors put around it is passed over",
   }
 }
 
-TEST_CASE("json body: another encoding is named", "[unit][http]") {
+TEST_CASE("json body: other bytes than UTF-8 are named", "[unit][http]") {
   using namespace std::string_literals;
-  auto check = [](const std::string& text, const char* what) {
-    auto why = split_json_object(text);
-    REQUIRE_FALSE(why);
-    CHECK(why.error().code == api_errc::invalid_json);
-    CHECK(why.error().detail == what);
-    CHECK_FALSE(why.error().hint.empty());
-  };
-  for (auto& text :
-       {"\xff\xfe{\0}\0"s, "\xfe\xff\0{\0}"s, "{\0}\0"s, "\0{\0}"s})
-    check(text, "the body is UTF-16");
-  for (auto& text : {"\xff\xfe\0\0{\0\0\0}\0\0\0"s, "\0\0\xfe\xff\0\0\0{"s,
-                     "{\0\0\0}\0\0\0"s, "\0\0\0{\0\0\0}"s})
-    check(text, "the body is UTF-32");
-  check("\x1f\x8b\x08\0\0"s, "the body is compressed with gzip");
-  check("\x28\xb5\x2f\xfd\0"s, "the body is compressed with zstd");
+  auto text = GENERATE("\xff\xfe{\0}\0"s, "\xfe\xff\0{\0}"s, "{\0}\0"s,
+                       "\0{\0}"s, "{\0\0\0}\0\0\0"s, "\x1f\x8b\x08\0\0"s);
+  auto why = split_json_object(text);
+  REQUIRE_FALSE(why);
+  CHECK(why.error().code == api_errc::invalid_json);
+  CHECK(why.error().detail.starts_with("the body is not UTF-8 text"));
+  CHECK_FALSE(why.error().hint.empty());
 }
 
 TEST_CASE("json body: what shells, forms and documents make of JSON is named",
@@ -128,8 +120,8 @@ TEST_CASE("json body: what shells, forms and documents make of JSON is named",
   check("{\u201ctype\u201d: 1}", "the body has typographic quotes");
   check("{\u00a0\"type\": 1}", "the body has a no-break space");
   check("{\"type\": 1}\u200b", "the body has an invisible character");
-  check("{\"a\": \"Jos\xe9\"}", "the body is not UTF-8, but Latin-1");
-  check("{\"a\": \"Jos\xe9 and more\"}", "the body is not UTF-8, but Latin-1");
+  check("{\"a\": \"Jos\xe9\"}", "the body is not UTF-8 text");
+  check("{\"a\": \"Jos\xe9 and more\"}", "the body is not UTF-8 text");
   check("{\"a\": \"\u20ac\u20ac\u20ac\", \u20ac}", "the body is not JSON");
   check("type=counter.Add&message=1", "the body is a form");
   check("%7B%22type%22%3A1%7D", "the body is percent-encoded");

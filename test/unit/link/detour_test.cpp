@@ -80,16 +80,9 @@ TEST_CASE("detour: a goodbye arrives through it", "[unit][link]") {
   }
 }
 
-TEST_CASE("detour: none leads through an earlier release, or to a stranger "
-          "[INV-DETOUR-1]",
-          "[unit][link]") {
-  auto of_relay = quick();
-  bool is_earlier = GENERATE(false, true);
-  if (is_earlier)
-    of_relay.protocol.max = protocol_of_detours - 1;
-  triangle x{of_relay};
-  x.relay.transport.set_peers(is_earlier ? std::vector{x.a.at(), x.b.at()}
-                                         : std::vector{x.a.at()});
+TEST_CASE("detour: none leads to a stranger [INV-DETOUR-1]", "[unit][link]") {
+  triangle x;
+  x.relay.transport.set_peers({x.a.at()});
   x.cut(true);
   REQUIRE(x.a.wait([&] {
     return std::ranges::count(x.a.closed, close_reason::silent) > 0

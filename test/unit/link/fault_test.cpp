@@ -143,10 +143,10 @@ TEST_CASE("fault: what is damaged on its way is sent again, and never given to "
     CHECK(std::ranges::count(b.malformed, malformed_reason::sum) > 0);
 }
 
-TEST_CASE("fault: a peer that knows no checksums gets none, to its goodbye",
+TEST_CASE("fault: a peer of the previous protocol is linked, to its goodbye",
           "[unit][link]") {
   auto earlier = quick();
-  earlier.protocol.max = protocol_of_sums - 1;
+  earlier.protocol.max = protocol_oldest;
   test_node a{who(1)}, b{who(2), earlier};
   auto [dials, other] =
       GENERATE(true, false) ? std::pair{&a, &b} : std::pair{&b, &a};

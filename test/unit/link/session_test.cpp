@@ -257,7 +257,7 @@ TEST_CASE("session: who is not one of us is refused with a sentence [R-15]",
     CHECK(no->code == refusal_code::protocol);
     CHECK(no->text
           == "node 2 (east) speaks link protocol 3 to 4, node 1 speaks 1 to 2; "
-             "upgrade the older of the two first");
+             "stop all nodes, then start them with the newer release");
   }
   SECTION("another cluster") {
     x.from.cluster.fill(0xab);

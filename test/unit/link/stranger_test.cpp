@@ -10,6 +10,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/cluster/link/hello_codec.hpp>
+#include <troupe/cluster/link/sums.hpp>
 #include <troupe/cluster/link/wire.hpp>
 #include <troupe/runtime/link/net.hpp>
 
@@ -28,6 +29,8 @@ struct stranger {
 
   void say(std::string_view bytes) {
     error_code ignored; // it may be closed already
+    auto block = is_linked ? block_of(bytes) : "";
+    bytes = is_linked ? block : bytes;
     asio::write(socket, asio::buffer(bytes.data(), bytes.size()), ignored);
   }
 
@@ -49,17 +52,25 @@ struct stranger {
       asio::read(socket, asio::buffer(first));
       greeted = true;
     }
+    if (block_head head; is_linked && left_in_block == 0) {
+      asio::read(socket, asio::buffer(head));
+      left_in_block = length_in(head).value();
+    }
     asio::read(socket, asio::buffer(bytes));
     auto header = read_header(bytes.data());
     type = header.type;
     std::string payload(header.length, '\0');
     asio::read(socket, asio::buffer(payload));
+    left_in_block -= is_linked ? header_bytes + header.length : 0;
+    is_linked = is_linked || type == piece_type::welcome;
     return payload;
   }
 
   asio::io_context io;
   tcp_socket socket;
   bool greeted = false;
+  bool is_linked = false; // pieces travel in blocks
+  std::size_t left_in_block = 0;
 };
 
 std::string framed(piece_type type, std::string_view payload) {
@@ -76,7 +87,6 @@ std::string header(piece_header x) {
 
 hello hello_to(const test_node& to, std::uint64_t attempt = 1) {
   hello x;
-  x.protocol.max = protocol_of_sums - 1; // pieces are said as they are
   x.from = who(9);
   x.to = to.self.node;
   x.resume.attempt = attempt;
@@ -366,7 +376,7 @@ TEST_CASE("stranger: another cluster and another protocol are refused with a "
     code = refusal_code::cluster;
   }
   SECTION("protocol") {
-    what.protocol = {7, 9};
+    what.protocol = {8, 9};
     code = refusal_code::protocol;
   }
   test_node b{self, what};

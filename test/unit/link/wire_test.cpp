@@ -1,3 +1,4 @@
+#include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/link/wire.hpp>
 
 #include <algorithm>

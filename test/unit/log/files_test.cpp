@@ -1,3 +1,4 @@
+#include <boost/crc.hpp>
 #include <test/catch.hpp>
 
 #include <algorithm>
@@ -31,24 +32,24 @@ identity somebody() {
 
 } // namespace
 
-TEST_CASE("crc32c: known values, by both ways", "[unit][log]") {
-  auto both = [](std::string_view bytes, std::uint32_t want) {
+TEST_CASE("crc32c: known values", "[unit][log]") {
+  auto check = [](std::string_view bytes, std::uint32_t want) {
     CHECK(crc32c(0, bytes) == want);
-    CHECK(crc32c_portable(0, bytes) == want);
   };
-  both("", 0);
-  both("123456789", 0xe3069283);
-  both(std::string(32, '\0'), 0x8a9136aa); // this and the next: RFC 3720, B.4
-  both(std::string(32, '\xff'), 0x62a8ab43);
+  check("", 0);
+  check("123456789", 0xe3069283);
+  check(std::string(32, '\0'), 0x8a9136aa); // this and the next: RFC 3720, B.4
+  check(std::string(32, '\xff'), 0x62a8ab43);
   std::string up;
   for (char c = 0; c < 32; ++c)
     up += c;
-  both(up, 0x46dd794e);
+  check(up, 0x46dd794e);
   std::reverse(up.begin(), up.end());
-  both(up, 0x113fdb5c);
+  check(up, 0x113fdb5c);
 }
 
-TEST_CASE("crc32c: both ways agree on any length and split", "[unit][log]") {
+TEST_CASE("crc32c: it agrees with Boost for any length and split",
+          "[unit][log]") {
   std::mt19937_64 random{1};
   std::string bytes(1300, '\0');
   for (auto& c : bytes)
@@ -56,19 +57,21 @@ TEST_CASE("crc32c: both ways agree on any length and split", "[unit][log]") {
   for (std::size_t n = 0; n <= bytes.size(); ++n) {
     auto all = std::string_view{bytes}.substr(0, n);
     auto cut = n == 0 ? 0 : random() % n;
-    REQUIRE(crc32c(0, all) == crc32c_portable(0, all));
+    boost::crc_optimal<32, 0x1edc6f41, ~0u, ~0u, true, true> other;
+    other.process_bytes(all.data(), all.size());
+    REQUIRE(crc32c(0, all) == other.checksum());
     REQUIRE(crc32c(crc32c(0, all.substr(0, cut)), all.substr(cut))
             == crc32c(0, all));
   }
 }
 
-TEST_CASE("hex: only pairs of lower case digits are read", "[unit][log]") {
+TEST_CASE("hex: only pairs of digits are read", "[unit][log]") {
   std::string to;
   CHECK(from_hex(to_hex(std::string("\0a\xff", 3)), to));
   CHECK(to == std::string("\0a\xff", 3));
   CHECK_FALSE(from_hex("abc", to));
   CHECK_FALSE(from_hex("0G", to));
-  CHECK_FALSE(from_hex("AB", to));
+  CHECK_FALSE(from_hex("+1", to));
 }
 
 TEST_CASE("write_fully: short writes and interrupts are finished",

@@ -13,12 +13,12 @@ struct kept_partition {
   std::uint64_t at = 1;
   proto::MapEntry entry;
 
-  explicit kept_partition(std::uint32_t level = map_level_newest) {
+  kept_partition() {
     std::vector<founder> all;
     for (std::uint64_t id = 1; id <= 4; ++id)
       all.push_back({node_id{id}, "u" + std::to_string(id),
                      "n" + std::to_string(id), ""});
-    map = shard_map::found("c", all, log_index{1}, 4096, level);
+    map = shard_map::found("c", all, log_index{1});
     for (std::uint64_t id = 1; id <= 4; ++id) {
       auto& up = *entry.add_commands()->mutable_node_up();
       up.set_node(id);
@@ -107,19 +107,9 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("keepers: earlier levels drop a lost owner at once",
-          "[unit][map][keepers]") {
-  kept_partition r{map_level_returns - 1};
-  REQUIRE(r.keepers() == ids({1, 2, 3}));
-  r.down(1);
-  CHECK(r.keepers() == ids({2, 3}));
-  r.down(2);
-  CHECK(r.keepers() == ids({2, 3}));
-}
-
 TEST_CASE("keepers: where the others are down a lost owner stays one",
           "[unit][map][keepers]") {
-  kept_partition r{map_level_returns - 1};
+  kept_partition r;
   r.down(2);
   r.down(3);
   r.down(1);
@@ -156,9 +146,7 @@ TEST_CASE("keepers: a region says how many are left at least",
 
 TEST_CASE("keepers: who has left with the last copies is not forgotten",
           "[unit][map][keepers]") {
-  auto level = GENERATE(as<std::uint32_t>{}, map_level_last_copies - 1,
-                        map_level_last_copies);
-  kept_partition r{level};
+  kept_partition r;
   for (std::uint64_t id : {2, 3, 1})
     r.leave(id);
   for (int i = 0; i < 20; ++i) {
@@ -172,7 +160,7 @@ TEST_CASE("keepers: who has left with the last copies is not forgotten",
     r.leave(result.node.value, result.next_incarnation.value);
   }
   CHECK(r.map.nodes().size() == 1 + 16);
-  CHECK((r.map.node("n1") != nullptr) == (level == map_level_last_copies));
+  CHECK(r.map.node("n1") != nullptr);
 }
 
 TEST_CASE("keepers: a node that was replaced is none", "[unit][map][keepers]") {
@@ -219,14 +207,12 @@ TEST_CASE("map: a node that has stopped is told from a dead one without events",
 
 TEST_CASE("keepers: one whose program lacks the region stays one",
           "[unit][map]") {
-  auto level = GENERATE(map_level_unhosted - 1, map_level_unhosted);
   bool unhosted = GENERATE(false, true);
-  kept_partition x{level};
+  kept_partition x;
   auto& row = *x.entry.add_commands()->mutable_failed()->add_rows();
   x.row(row, 1);
   row.set_unstarted(true);
   row.set_unhosted(unhosted);
   x.apply();
-  CHECK(x.now().replicas->has(node_id{1})
-        == (unhosted && level == map_level_unhosted));
+  CHECK(x.now().replicas->has(node_id{1}) == unhosted);
 }

@@ -62,9 +62,9 @@ TEST_CASE("map: below a level its fields have no meaning", "[unit][map]") {
   CHECK_FALSE(copy.restore(all));
 }
 
-TEST_CASE("map: who asked stands in its events from level 5 on",
+TEST_CASE("map: who asked stands in its events, except in the oldest logs",
           "[unit][map]") {
-  auto level = GENERATE(4u, 5u);
+  auto level = GENERATE(2u, map_level_newest);
   auto map = made(level);
   proto::MapEntry entry;
   up(entry, 1);
@@ -92,14 +92,14 @@ TEST_CASE("map: who asked stands in its events from level 5 on",
   cmd.set_cause("asked for by alice");
   left.set_cause("asked for by bob");
   CHECK(causes(map, change)
-        == (level < 5 ? "asked for, leave, "
-                      : "asked for by alice, asked for by bob, "));
+        == (level == 2 ? "asked for, leave, "
+                       : "asked for by alice, asked for by bob, "));
   // What raises the level is of that level itself.
   proto::MapEntry raise;
   auto& to = *raise.add_commands()->mutable_raise_level();
-  to.set_level(5);
+  to.set_level(map_level_newest);
   to.set_cause("asked for by alice");
-  CHECK(causes(map, raise) == (level < 5 ? "asked for by alice, " : ""));
+  CHECK(causes(map, raise) == (level == 2 ? "asked for by alice, " : ""));
 }
 
 TEST_CASE("map: an intent for an earlier start of a node is not one for the "
@@ -255,11 +255,11 @@ TEST_CASE("map: one node goes on with regions, weights and what it saved; "
   CHECK(sought({}) == 2);
 }
 
-TEST_CASE("map: below level 6 no node is reserved", "[unit][map]") {
+TEST_CASE("map: at level 2 no node is reserved", "[unit][map]") {
   proto::MapEntry plain, full;
   up(plain, 1);
   up(full, 1).set_reserved(true);
-  auto old = made(5), same = made(5), now = made(6);
+  auto old = made(2), same = made(2), now = made(13);
   old.apply(log_index{2}, plain);
   same.apply(log_index{2}, full);
   CHECK(bytes_of(old) == bytes_of(same));

@@ -192,29 +192,21 @@ TEST_CASE("map: a program that brings a wish is told the command for it",
   CHECK(why.hint.ends_with("troupectl region r --want 0-1=gpu=h100"));
 }
 
-TEST_CASE("map: below level 6 nobody wants anything", "[unit][map]") {
-  options_lab l{5};
+TEST_CASE("map: at level 2 nobody wants anything", "[unit][map]") {
+  options_lab l{2};
   CHECK(l.configure([](auto& cmd) {
     cmd.mutable_wants()->add_wants()->set_label("a=b");
     cmd.set_spill_ms(1);
   }) == "");
   CHECK(l.now() == options_lab::said());
-  auto program = options_lab::said();
-  program.wants = {{{0, 0}, "a=b"}};
-  auto why = l.announce(program);
-  CHECK(why.code == errc::conflict);
-  CHECK(why.hint == "upgrade all nodes, then: troupectl upgrade finish");
 }
 
-TEST_CASE("map: the fewest copies change by command, from level 7 on",
-          "[unit][map]") {
+TEST_CASE("map: the fewest copies change by command", "[unit][map]") {
   auto three = [](auto& cmd) { cmd.set_copies_min(3); };
-  options_lab before{6};
+  options_lab before{2};
   CHECK(before.configure(three) == "");
   auto program = options_lab::said();
   program.copies_min = 3;
-  CHECK(before.announce(program).hint
-        == "upgrade all nodes, then: troupectl upgrade finish");
 
   options_lab l;
   CHECK(
@@ -252,9 +244,9 @@ TEST_CASE("map: after a command another durability agrees no more than before",
   options_lab l;
   l.configure(change_all);
   auto mine = l.now();
-  CHECK(l.map.region("r")->agrees(mine, l.map.level()));
+  CHECK(l.map.region("r")->agrees(mine));
   mine.durability = durability::replicated;
-  CHECK_FALSE(l.map.region("r")->agrees(mine, l.map.level()));
+  CHECK_FALSE(l.map.region("r")->agrees(mine));
 }
 
 TEST_CASE("map: a region is deleted with the readers of its feeds, or not at "

@@ -6,8 +6,7 @@ namespace troupe {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("cluster clock: a leader knows the time once a majority is heard, "
-          "also of an earlier release",
+TEST_CASE("cluster clock: a leader knows the time once a majority is heard",
           "[unit][node]") {
   const std::vector voters{node_id{1}, node_id{2}, node_id{3}};
   const shard_map map{1};
@@ -15,7 +14,12 @@ TEST_CASE("cluster clock: a leader knows the time once a majority is heard, "
   clock.set_own(1s, 5000);
   clock.decide(1s, voters, map);
   CHECK(!clock.offset());
-  clock.heard(1s, voters[1], {});
+  cluster_clock other{voters[1], 2s, 0};
+  other.set_own(1s, 5000);
+  proto::Heartbeat beat;
+  beat.set_sent_ns(boot_time{1s}.count());
+  other.write(*beat.mutable_clock());
+  clock.heard(1s, voters[1], beat);
   clock.decide(1s, voters, map);
   CHECK(clock.offset() == clock_offset{4s});
 }

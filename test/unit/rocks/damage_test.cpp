@@ -45,7 +45,7 @@ struct cold_owner : entities::host_environment {
     return 0;
   }
   entities::partition_format newest_format() override {
-    return entities::partition_format::level_15;
+    return entities::partition_format::oldest;
   }
   bool is_out_of_time() override { return false; }
   void handler_failed(std::string_view, std::string_view,

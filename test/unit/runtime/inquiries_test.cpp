@@ -18,10 +18,8 @@ constexpr std::chrono::milliseconds never = 1h;
 /// A node that asks two others, for which the test answers.
 struct asker {
   asker() {
-    for (auto id : {second, third}) {
-      self.greeted(id, link::protocol_of_inquiries);
+    for (auto id : {second, third})
       self.connected(id);
-    }
   }
 
   std::future<inquiries::findings> ask(std::chrono::milliseconds within) {
@@ -66,7 +64,6 @@ TEST_CASE("inquiries: all that another node finds arrives as it is",
   here.emplace(
       [] { return inquiries::problems{}; },
       [&](node_id, frame_kind kind, auto x) { there.receive(first, kind, x); });
-  here->greeted(second, link::protocol_of_inquiries);
   here->connected(second);
   std::promise<inquiries::findings> done;
   here->ask({second}, never, [&](auto x) { done.set_value(std::move(x)); });
@@ -128,16 +125,13 @@ TEST_CASE("inquiries: nobody waits for ever for a node that says nothing",
   CHECK(said(found, second) == "nothing");
 }
 
-TEST_CASE("inquiries: an earlier release is not asked, nor a node without a "
-          "link",
-          "[unit][runtime]") {
+TEST_CASE("inquiries: a node without a link is not asked", "[unit][runtime]") {
   asker x;
-  x.self.greeted(second, link::protocol_of_inquiries - 1);
+  x.self.disconnected(second);
   x.self.disconnected(third);
   auto found = x.ask(never).get();
   CHECK(x.asked.empty());
-  CHECK(found.size() == 1);
-  CHECK(said(found, second) == "nothing");
+  CHECK(found.empty());
 }
 
 TEST_CASE(

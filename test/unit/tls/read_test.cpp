@@ -53,8 +53,7 @@ TEST_CASE("certificates: whatever editors and mails make of a file is read",
   for (auto& text :
        {chain, "subject=CN = n1\n" + chain + "the end", "\xef\xbb\xbf" + chain,
         with_line_ends(chain, "\r\n"), with_line_ends(chain, "\n", "    "),
-        as_utf16(chain, true), as_utf16(chain, false),
-        as_utf16(with_line_ends(chain, "\r\n"), true), to_pem(*one.key) + chain,
+        pem + "\xef\xbb\xbf" + to_pem(ca.ca.cert), to_pem(*one.key) + chain,
         chain.substr(0, chain.size() - 1)}) {
     auto found = read_certificates(dir.write("a.pem", text));
     REQUIRE(found);
@@ -62,6 +61,9 @@ TEST_CASE("certificates: whatever editors and mails make of a file is read",
     CHECK((*found)[0] == one.cert);
     CHECK((*found)[1] == ca.ca.cert);
   }
+  for (auto& text : {as_utf16(chain, true), pem + as_utf16(pem, false)})
+    CHECK(why(read_certificates(dir.write("a.pem", text)))
+              .ends_with(" is not UTF-8 text; save it as UTF-8"));
 }
 
 TEST_CASE("certificates: a file that has none is named for what it is",

@@ -1,10 +1,11 @@
-"""Replaces the nodes of an earlier build one after another while clients count, and
-checks that nothing is lost.
+"""Replaces the nodes of an earlier build while clients count, and checks that nothing
+is lost. `Rolling` needs version 0.3, and `Stopped` an earlier release.
 
-Usage: test/python test/chaos/upgrade/rolling_test.py BUILD_DIR OLD_BUILD_DIR"""
+Usage: test/python test/chaos/upgrade/counter_test.py BUILD_DIR OLD_BUILD_DIR CLASS"""
 
 import itertools
 import json
+import subprocess
 import sys
 import threading
 import unittest
@@ -131,13 +132,19 @@ class Upgrade(ClusterCase):
             self.start_all()
             self.check_counts()
 
-    def await_refusal(self, i: int) -> None:
-        self.eventually(lambda: "start the newer one" in self.log(f"n{i}")
-                        or "start the release that" in self.log(f"n{i}"))
+    def stop_all(self) -> None:
+        for node in self.nodes.values():
+            node.terminate()
+        for node in self.nodes.values():
+            node.wait(90)
 
+    def await_refusal(self, i: int) -> None:
+        self.eventually(lambda: "start the new one" in self.log(f"n{i}"))
+
+
+class Rolling(Upgrade):
     def upgrade(self) -> None:
         self.start_all(OLD)
-        old_level = self.get("/v1/status").get("map_level_newest", 1)
         self.roll((1, NEW), (2, NEW))
         self.crash_all_if_durable()
         self.roll((1, OLD), (3, NEW), (1, NEW))
@@ -149,33 +156,25 @@ class Upgrade(ClusterCase):
             for i in NODES))
         self.assertIn("asked for by alice", self.causes_of_commands())
         self.check_counts()
-        if level > old_level:
-            self.replace(3, OLD)
-            self.await_refusal(3)
-            self.kill(3)
-            self.start_build(3, NEW)
-            self.eventually(self.serves)
-            self.check_counts()
+        self.replace(3, OLD)
+        self.await_refusal(3)
+        self.kill(3)
+        self.start_build(3, NEW)
+        self.eventually(self.serves)
+        self.check_counts()
 
-        for node in self.nodes.values():
-            node.terminate()
-        for node in self.nodes.values():
-            node.wait(90)
+        self.stop_all()
         self.start_all()
         self.check_counts()
         self.crash_all_if_durable()
-        self.join_a_new_cluster(old_level >= level)
+        self.join_a_new_cluster()
 
-    def join_a_new_cluster(self, is_admitted: bool) -> None:
+    def join_a_new_cluster(self) -> None:
         self.destroy()
         self.has_tls = False
         self.start_all(NEW)
         self.start_build(4, OLD)
-        if is_admitted:
-            self.eventually(lambda: any((x["owner"], x["stage"]) == ("n4", "running")
-                                        for x in self.get(REGION)["partitions"]))
-        else:
-            self.await_refusal(4)
+        self.await_refusal(4)
 
     def test_in_memory(self) -> None:
         self.upgrade()
@@ -186,6 +185,61 @@ class Upgrade(ClusterCase):
         self.ctl("certs", "make", "certs",
                  *(f"--node=n{i}={self.host}" for i in NODES), via=[1])
         self.upgrade()
+
+
+class Stopped(Upgrade):
+    advice = "stop all nodes, then start them with the new"
+
+    def start_old(self) -> None:
+        usage = subprocess.run([OLD / "samples/counter", "node", "--help"], text=True,
+                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+        if "--durable" in usage:
+            self.flags = [*self.flags, "--durable"]
+        self.start_all(OLD)
+
+    def convert(self) -> None:
+        self.start_all(NEW)
+        self.check_counts()
+        with self.counting():
+            self.await_progress()
+        self.crash_all_if_durable()
+        self.await_health()
+
+    def test_after_a_stop(self) -> None:
+        self.start_old()
+        with self.counting():
+            self.await_progress()
+        for i in NODES:
+            self.post(f"/v1/nodes/n{i}/restart", via=i, expected=202)
+        for node in self.nodes.values():
+            node.wait(90)
+        self.convert()
+
+    def test_after_a_crash_under_load(self) -> None:
+        self.start_old()
+        with self.counting():
+            self.await_progress()
+            for node in self.nodes.values():
+                node.kill()
+        self.kill(*NODES)
+        if "--durable" not in self.flags:  # the first release kept no events
+            self.acknowledged.clear()
+        self.convert()
+
+    def test_new_nodes_do_not_harm_old_ones(self) -> None:
+        self.start_old()
+        with self.counting():
+            self.await_progress()
+        self.replace(1, NEW)
+        self.eventually(lambda: self.advice in self.log("n1"))
+        self.kill(1)
+        self.start_build(1, OLD)
+        self.eventually(self.serves)
+        self.check_counts()
+        self.start_build(4, NEW)
+        self.eventually(lambda: self.advice in self.log("n4"))
+        self.kill(4)
+        self.check_counts()
 
 
 if __name__ == "__main__":

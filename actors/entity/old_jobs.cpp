@@ -1,4 +1,4 @@
-#include <troupe/actors/entity/job_call.hpp>
+#include <troupe/actors/entity/old_jobs.hpp>
 
 #include <troupe/cluster/entity/caller/procedure.hpp>
 #include <troupe/cluster/entity/format/deferral.hpp>
@@ -12,9 +12,10 @@ static void fail_job(const proto::Job& job, const outcome& why,
   done({errc::none, job_failed_type, job_failure(job, why)});
 }
 
-void call_job(entity_service& node, const outgoing& entry,
-              const std::string& id, wall_time now,
-              std::function<bool(const call&)> permit, const completion& done) {
+void attempt_old_job(entity_service& node, const outgoing& entry,
+                     const std::string& id, wall_time now,
+                     std::function<bool(const call&)> permit,
+                     const completion& done) {
   proto::Job job;
   std::ignore = job.ParseFromString(entry.payload);
   if (now - wall_time{std::chrono::milliseconds{job.made_at_ms()}}
@@ -52,17 +53,6 @@ void call_job(entity_service& node, const outgoing& entry,
     return done(is_not_permitted);
   request.permit = std::move(permit);
   node.start(std::move(request));
-}
-
-void call_for_job(entity_service& node, const outgoing& entry,
-                  const completion& done) {
-  auto request = entry.awaited->request;
-  request.payload = entry.payload;
-  if (!entry.awaited->is_one_way)
-    request.done = done;
-  auto code = node.start(std::move(request));
-  if (entry.awaited->is_one_way)
-    done({code, {}, code == errc::none ? "" : to_string(code)});
 }
 
 } // namespace troupe::entities
