@@ -105,13 +105,13 @@ private:
     return !last || client::clock::now() - *last >= minutes * idle_interval;
   }
 
-  void check_cluster(listing known) {
+  void check_cluster(const listing& known) {
     auto status = with_.get("/v1/status");
     if (!status.value("quorum", false))
       throw failure{exit_code::refused,
                     with_.node().where() + " has no quorum"};
     if (auto id = text_of(status, "cluster_id"); id != cluster_id_)
-      open_chain(id, known ? std::move(*known) : store_->list());
+      open_chain(id, known ? *known : store_->list());
   }
 
   // After a restore or recovery the cluster has another id, and so a new chain.
