@@ -41,8 +41,9 @@ statement guarded(const std::string& table, guarded_table::change request,
       " FROM {0} WHERE key = ${4} AND version >= ${3}) AS is_current),"
       " guard AS (SELECT *, is_current AND ${5}::bigint IN (owner, {6})"
       " AS is_open FROM facts), {7}"
-      " SELECT owner, is_current, ' ' || coalesce((SELECT key FROM written"
-      " ORDER BY is_erased LIMIT 1), {8}){9} FROM guard",
+      " SELECT owner, is_current, ' ' || coalesce("
+      "(SELECT key FROM written WHERE NOT is_erased LIMIT 1),"
+      " (SELECT key FROM written LIMIT 1), {8}){9} FROM guard",
       table, owners, values.size() + 1, values.size() + 2, values.size() + 3,
       values.size() + 4, any_owner, request.queries, request.earlier_key,
       request.results);

@@ -52,10 +52,11 @@ void table_mirror::store(std::int64_t version,
                    " WHERE stored.version < excluded.version"
                    " RETURNING key, state IS NULL AS is_erased)",
                    name, guarded_table::is_open),
-       // The statement may run twice.
-       std::format(
-           "(SELECT min(key) FROM {} WHERE key = ANY ($2) AND version = $1)",
-           name),
+       // The statement may run twice. The subquery keeps the planner from
+       // estimating each key.
+       std::format("(SELECT min(key) FROM {} WHERE version = $1"
+                   " AND key = ANY ((SELECT $2)::text[]))",
+                   name),
        {},
        {{std::to_string(version)},
         {keys.bytes(), true},

@@ -18,6 +18,9 @@ from statistics import median, quantiles
 from postgresql import MirrorCase
 
 ROWS, ROUNDS = 500_000, 3
+# The owner's row stays. Its loss would start a second load.
+EMPTY_TABLE = """CREATE TEMP TABLE kept AS SELECT * FROM copy WHERE state IS NULL;
+    TRUNCATE copy; INSERT INTO copy TABLE kept; DROP TABLE kept; CHECKPOINT"""
 TEXT = "x" * 100
 
 
@@ -37,7 +40,7 @@ class Measure(MirrorCase):
         self.load(map(str, range(ROWS)), text=TEXT, count=7, cents=12345)
         self.eventually(lambda: len(self.rows()) == ROWS)
         dump = f"{self.server.folder}/dump"
-        self.sql(f"COPY copy TO '{dump}'")
+        self.sql(f"COPY (SELECT * FROM copy WHERE state IS NOT NULL) TO '{dump}'")
 
         def mirror() -> None:
             self.ctl("views", "row", "--rebuild", "copy")
@@ -48,7 +51,7 @@ class Measure(MirrorCase):
         rates: dict[str, list[float]] = {name: [] for name in works}
         for name in [*works] * ROUNDS:
             self.ctl("views", "row", "--wait")
-            self.sql("TRUNCATE copy; CHECKPOINT")
+            self.sql(EMPTY_TABLE)
             rates[name].append(ROWS / seconds_of(works[name]))
             self.assertEqual(self.sql("SELECT count(state) FROM copy"), [str(ROWS)])
         for name, values in rates.items():
