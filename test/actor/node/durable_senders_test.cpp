@@ -78,10 +78,11 @@ TEST_CASE("durable senders: a request that would wait for itself is refused",
   const std::string where = GENERATE("start", "persist", "when_kept");
   CAPTURE(where);
   std::promise<errc> result;
+  std::function<void(const std::string&)> ask_in; // outlives the actors
   const directory data;
   node n{on_disk(data)};
   auto other = n.spawn_region("other", mirror, {.partitions = 1});
-  auto ask_in = [&](const std::string& now) {
+  ask_in = [&](const std::string& now) {
     if (now != where)
       return;
     const caf::scoped_actor self{n.system()};
