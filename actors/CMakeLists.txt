@@ -5,7 +5,8 @@ add_subdirectory(feed)
 add_subdirectory(entity)
 # Two units: what each message passes is compiled together, and so is the rest.
 file(GLOB each_message CONFIGURE_DEPENDS
-     caller/*.cpp partition/*.cpp plane/*.cpp router/*.cpp scheduling/*.cpp)
+     caller/*.cpp partition/*.cpp plane/*.cpp plane/*/*.cpp router/*.cpp
+     scheduling/*.cpp)
 file(GLOB others CONFIGURE_DEPENDS *.cpp coordinator/*.cpp member/*.cpp
      replication/*.cpp subscriber/*.cpp)
 add_library(troupe_actors STATIC ${each_message} ${others})

@@ -9,7 +9,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 
-#include <troupe/actors/plane/view_feed.hpp>
+#include <troupe/actors/plane/node/view_feed.hpp>
 #include <troupe/actors/scheduling/module.hpp>
 #include <troupe/cluster/map/error.hpp>
 #include <troupe/cluster/placement/strategy.hpp>

@@ -9,11 +9,11 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/payload.hpp>
-#include <troupe/actors/plane/handling.hpp>
-#include <troupe/actors/plane/payload_limits.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
-#include <troupe/actors/plane/scratch_bytes.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
+#include <troupe/actors/plane/message/payload_limits.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
+#include <troupe/actors/plane/message/scratch_bytes.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>

@@ -7,7 +7,7 @@
 #include <caf/logger.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/scheduling/hooked_thread.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>
 #include <troupe/cluster/user_code.hpp>

@@ -62,7 +62,7 @@ coordinator_actor::coordinator_actor(caf::actor_config& cfg,
 }
 
 void coordinator_actor::on_exit() {
-  plane_.report_to(nullptr);
+  plane_.partitions().report_to(nullptr);
   maker_.end();
   maker_.take();
   ordered_.clear();
@@ -70,7 +70,7 @@ void coordinator_actor::on_exit() {
 }
 
 caf::behavior coordinator_actor::make_behavior() {
-  plane_.report_to([me = caf::actor{this}](partition_report what) {
+  plane_.partitions().report_to([me = caf::actor{this}](partition_report what) {
     caf::anon_send(me, std::move(what));
   });
   maker_.tell([me = caf::actor{this}] {
@@ -162,9 +162,9 @@ void coordinator_actor::follow_losses(const region_record& region) {
 }
 
 void coordinator_actor::perform() {
-  plane_.set_cluster_clock(core_->clock().offset()); // before any lease
+  plane_.clock().set_cluster_clock(core_->clock().offset()); // before any lease
   plane_.set_level(core_->map().level());
-  if (core_->map().version() != plane_.map_version())
+  if (core_->map().version() != plane_.stops().map_version())
     follow_releases_and_losses();
   for (auto effects = core_->take(); !effects.empty(); effects = core_->take())
     for (auto& effect : effects)
@@ -172,8 +172,8 @@ void coordinator_actor::perform() {
   joined_.reset();
   auto& map = core_->map();
   auto* self = map.node(core_->config().self);
-  plane_.follow_map(map.version(), self && self->intent == intent::restart,
-                    map.rests());
+  plane_.stops().follow_map(
+      map.version(), self && self->intent == intent::restart, map.rests());
   plan_tick();
 }
 
@@ -272,7 +272,7 @@ void coordinator_actor::host(hosted_region region) {
           return (*make)(sys, std::move(with));
         };
   if (settings.durable())
-    plane_.set_has_durable();
+    plane_.sender().expect_durable();
   hosted_[settings.name] = std::move(region);
   if (known && known->settings.durable() && core_->joined())
     for (partition_id p = 0; p < known->partitions.size(); ++p)
@@ -453,7 +453,7 @@ void coordinator_actor::on(const nodes_changed&) {
 }
 
 void coordinator_actor::on(const lease_extended& x) {
-  plane_.lease_extended(x.end);
+  plane_.clock().lease_extended(x.end);
 }
 
 void coordinator_actor::on(const happened& x) {
@@ -479,7 +479,7 @@ void coordinator_actor::on(const stop_process& x) {
 }
 
 void coordinator_actor::depart(departure::goal what) {
-  plane_.leaves_within(core_->config().settings.drain);
+  plane_.stops().leaves_within(plane_.now(), core_->config().settings.drain);
   core_->depart(what);
 }
 

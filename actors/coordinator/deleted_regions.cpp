@@ -32,7 +32,7 @@ void coordinator_actor::region_deleted(region_id id) {
 void coordinator_actor::drop_deleted_states() {
   if (!core_->joined())
     return;
-  plane_.set_deleted_names(core_->map().deleted_names());
+  plane_.regions().set_deleted_names(core_->map().deleted_names());
   if (!core_->map().has_deleted() || std::exchange(states_dropped_, true))
     return;
   std::vector<std::string> names;

@@ -6,7 +6,7 @@
 
 #include <caf/allowed_unsafe_message_type.hpp>
 
-#include <troupe/actors/plane/partition_report.hpp>
+#include <troupe/actors/plane/endpoint/partition_report.hpp>
 #include <troupe/cluster/handoff/partition_host.hpp>
 #include <troupe/cluster/node/frame_kind.hpp>
 

@@ -19,10 +19,10 @@ public:
   stop_group& operator=(const stop_group&) = delete;
   ~stop_group() {
     for (auto& one : members_)
-      plane_->report({.what = partition_report::kind::prepared,
-                      .key = one.key,
-                      .epoch = one.epoch,
-                      .version = one.version});
+      plane_->partitions().report({.what = partition_report::kind::prepared,
+                                   .key = one.key,
+                                   .epoch = one.epoch,
+                                   .version = one.version});
   }
 
   void add(const prepare_stop& member) { members_.push_back(member); }

@@ -10,7 +10,7 @@
 #include <troupe/actors/entity/old_jobs.hpp>
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/format/control.hpp>
@@ -203,7 +203,7 @@ bool effect_runner::may_call(const item& job, const call& next) {
 bool effect_runner::may_start(const outbox_link& source,
                               const outgoing& entry) {
   auto* own = plane_.find(source.type.name);
-  if ((source.needs_lease && plane_.now() >= plane_.lease_end())
+  if ((source.needs_lease && plane_.now() >= plane_.clock().lease_end())
       || source.partition >= own->partitions
       || own->running_epoch(source.partition) != source.owner_epoch)
     return false;

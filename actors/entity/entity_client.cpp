@@ -3,7 +3,7 @@
 #include <utility>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/job_batch.hpp>
@@ -22,7 +22,8 @@ constexpr auto at_once = boot_time::min(), never = boot_time::max();
 
 moment now_of(const data_plane& plane) {
   auto now = plane.now();
-  return {wall_time{std::chrono::milliseconds{plane.time_ms(now)}}, now};
+  return {wall_time{std::chrono::milliseconds{plane.clock().time_ms(now)}},
+          now};
 }
 
 // A restored data directory repeats an incarnation, but not the seed.
@@ -51,9 +52,10 @@ bool entity_client::is_durable(std::string_view region) {
 
 bool entity_client::is_blocked_by_restart(std::string_view region,
                                           partition_id partition) {
-  auto* found = plane_.restarts() ? plane_.find(region) : nullptr;
+  auto* found = plane_.stops().restarts() ? plane_.find(region) : nullptr;
   return found && partition < found->partitions
-         && plane_.is_blocked_by_restart(found->known_route(partition));
+         && plane_.stops().blocks(found->known_route(partition),
+                                  plane_.cfg().self);
 }
 
 node_id entity_client::owner_of(std::string_view region,
@@ -265,7 +267,8 @@ void entity_client::transmit(dispatcher::batch& batch,
                              const caf::strong_actor_ptr& sender,
                              caf::execution_unit* context) {
   auto* region = plane_.find(batch.region);
-  if (region ? region->deleted.load() : plane_.is_deleted(batch.region))
+  if (region ? region->deleted.load()
+             : plane_.regions().is_deleted(batch.region))
     return loop_.post([this, name = batch.region] { discard(name); });
   auto code = errc::unknown_region;
   if (region && batch.partition < region->partitions)

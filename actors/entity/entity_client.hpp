@@ -11,7 +11,7 @@
 #include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/shared_limit.hpp>
+#include <troupe/actors/plane/node/shared_limit.hpp>
 #include <troupe/cluster/entity/caller/dispatcher.hpp>
 #include <troupe/cluster/entity/caller/procedure.hpp>
 #include <troupe/cluster/entity/caller/result_waiter.hpp>

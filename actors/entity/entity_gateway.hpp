@@ -7,7 +7,7 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/member/entity_service.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/router/outlet.hpp>
 
 namespace troupe::entities {

@@ -14,7 +14,7 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/partition/waiting_requests.hpp>
-#include <troupe/actors/plane/session_request.hpp>
+#include <troupe/actors/plane/message/session_request.hpp>
 #include <troupe/actors/protobuf/canonical.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
 #include <troupe/actors/router/router.hpp>
@@ -363,10 +363,10 @@ private:
     if (step_began_ < report_split_at_ || !host_->splits().is_ready())
       return;
     report_split_at_ = step_began_ + splitter::report_interval;
-    plane_.report({.what = partition_report::kind::split_ready,
-                   .key = key(),
-                   .epoch = epoch(),
-                   .growth = growth_});
+    plane_.partitions().report({.what = partition_report::kind::split_ready,
+                                .key = key(),
+                                .epoch = epoch(),
+                                .growth = growth_});
   }
 
   // A node that does not know the entity type neither retries, regroups nor
@@ -539,7 +539,7 @@ private:
 
   receiver_state state_of(std::string_view target, partition_id p) override {
     auto* found = plane_.find(target);
-    if (found ? found->deleted.load() : plane_.is_deleted(target))
+    if (found ? found->deleted.load() : plane_.regions().is_deleted(target))
       return receiver_state::deleted;
     if (!found || found->id == 0) // the map lacks it
       return receiver_state::unknown;

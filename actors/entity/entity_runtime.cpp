@@ -8,7 +8,7 @@
 #include <troupe/actors/entity/entity_partition.hpp>
 #include <troupe/actors/member/member.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/protobuf/fingerprint.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/entity/execution/executor.hpp>

@@ -3,7 +3,7 @@
 #include <caf/send.hpp>
 
 #include <troupe/actors/entity/entity_runtime.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
 
 namespace troupe::entities {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include <troupe/actors/plane/region_meter.hpp>
+#include <troupe/actors/plane/meters/region_meter.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/entity/store/store.hpp>
 

@@ -13,7 +13,7 @@
 #include <troupe/actors/feed/feed_record.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/actors/router/router.hpp>
 
 namespace troupe {

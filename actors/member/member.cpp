@@ -117,7 +117,7 @@ void member::on_frame(node_id peer, std::uint8_t kind, std::string_view payload,
 
 void member::on_connected(const link::identity& peer) {
   sessions_.set(peer.node, peer.incarnation);
-  plane_->clocks().connected(peer.node, peer.incarnation);
+  plane_->peers().connected(peer.node, peer.incarnation);
   plane_->streams().connected(peer.node, peer.incarnation);
   replication_->connected(peer.node);
   post([id = peer.node, start = peer.incarnation](coordinator_actor& self) {
@@ -127,7 +127,7 @@ void member::on_connected(const link::identity& peer) {
 }
 
 void member::on_disconnected(node_id peer) {
-  plane_->clocks().disconnected(peer);
+  plane_->peers().disconnected(peer);
   post([peer](coordinator_actor& self) { self.core().unreachable(peer); });
 }
 

@@ -59,8 +59,9 @@ boot_time shutdown_sequence::begin_step() {
       host_.begin_repair_wait();
     return repair_time_;
   case step::calls:
-    return await_calls(node_.plane().restarts() ? client_limit
-                                                : settings_.stop_deadline);
+    return await_calls(node_.plane().stops().restarts()
+                           ? client_limit
+                           : settings_.stop_deadline);
   case step::local_work:
     local_work_.emplace(now_);
     return settings_.stop_deadline;

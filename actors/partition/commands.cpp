@@ -287,7 +287,7 @@ void commands::record(const open_command& command, std::string_view reply) {
     proto::KeptCommand row;
     fill_record(command.name(), row);
     row.set_expires_ms(
-        self_.plane().time_ms(now)
+        self_.plane().clock().time_ms(now)
         + std::chrono::ceil<std::chrono::milliseconds>(command.period).count());
     row.mutable_answer()->assign(reply);
     if (!journal->events.has_room_for(row))
@@ -326,7 +326,7 @@ void commands::sweep() {
 void commands::load(const proto::KeptCommand& row) {
   constexpr std::chrono::years longest{10};
   auto now = self_.plane().now();
-  auto now_ms = self_.plane().time_ms(now);
+  auto now_ms = self_.plane().clock().time_ms(now);
   once_table::name name{row.type(), row.key(), row.id()};
   if (row.expires_ms() > now_ms) {
     std::chrono::duration<std::uint64_t, std::milli> left{row.expires_ms()
@@ -345,7 +345,7 @@ void commands::load(const proto::KeptCommand& row) {
 // Messages of protobuf would take several times the memory of the table.
 std::string commands::save() const {
   auto now = self_.plane().now();
-  auto now_ms = self_.plane().time_ms(now);
+  auto now_ms = self_.plane().clock().time_ms(now);
   proto::KeptState part;
   auto& row = *part.add_commands();
   std::string out;

@@ -16,8 +16,8 @@
 #include <caf/mailbox_element.hpp>
 #include <caf/response_promise.hpp>
 
-#include <troupe/actors/plane/once_table.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
+#include <troupe/actors/plane/node/once_table.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe {

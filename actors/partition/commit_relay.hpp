@@ -5,7 +5,7 @@
 
 #include <caf/monitorable_actor.hpp>
 
-#include <troupe/actors/plane/partition_endpoint.hpp>
+#include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
 
 namespace troupe {
 

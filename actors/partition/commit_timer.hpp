@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/region_context.hpp>
+#include <troupe/actors/plane/endpoint/region_context.hpp>
 
 namespace troupe::replication {
 

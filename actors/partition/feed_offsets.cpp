@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include <troupe/actors/plane/ledger.hpp>
+#include <troupe/actors/plane/endpoint/ledger.hpp>
 #include <troupe/proto/keep.pb.h>
 
 namespace troupe {

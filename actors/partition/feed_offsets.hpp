@@ -11,7 +11,7 @@
 #include <caf/actor_control_block.hpp>
 #include <caf/message_id.hpp>
 
-#include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/actors/plane/message/stream_place.hpp>
 
 namespace troupe {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 
 namespace troupe {
 

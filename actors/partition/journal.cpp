@@ -106,7 +106,7 @@ void journal::hand_over(std::string saved) {
 void journal::load_replica() {
   self_.mailbox.post({partition_control::kind::standby_task, [this] {
                         recovery_->load_replica(replication_.store());
-                        self_.plane().report(
+                        self_.plane().partitions().report(
                             {partition_report::kind::loaded, self_.key(), {}});
                       }});
 }

@@ -11,7 +11,7 @@
 #include <troupe/actors/partition/event_batch.hpp>
 #include <troupe/actors/partition/output_buffer.hpp>
 #include <troupe/actors/partition/recovery.hpp>
-#include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/actors/plane/message/stream_place.hpp>
 #include <troupe/actors/replication/log_client.hpp>
 
 namespace troupe::replication {

@@ -9,7 +9,7 @@
 #include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/partition/state_rules.hpp>
-#include <troupe/actors/plane/slot_env.hpp>
+#include <troupe/actors/plane/slots/slot_env.hpp>
 #include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
@@ -101,7 +101,7 @@ void lifecycle_driver::stand_down() {
 
 bool lifecycle_driver::lease_holds(boot_time now) const {
   auto& plane = self_.plane();
-  return now + plane.cfg().settings.handler_budget < plane.lease_end();
+  return now + plane.cfg().settings.handler_budget < plane.clock().lease_end();
 }
 
 // Congestion pauses the actor too, and is checked again with each lease.
@@ -114,13 +114,14 @@ TROUPE_IN_PLACE bool lifecycle_driver::may_run(boot_time now) const {
 bool lifecycle_driver::may_send() const {
   auto& plane = self_.plane();
   return !is_killed_
-         && (self_.region().keep_running || plane.now() < plane.lease_end());
+         && (self_.region().keep_running
+             || plane.now() < plane.clock().lease_end());
 }
 
 [[gnu::cold]] void lifecycle_driver::wait_for_lease() {
   if (std::exchange(is_stalled_, true))
     return;
-  self_.plane().notify_of_lease(self_.address());
+  self_.plane().clock().notify_of_lease(self_.address());
   auto now = self_.plane().now();
   if (lease_holds(now) && may_run(now)) // it was extended meanwhile
     self_.lease_extended();
@@ -377,12 +378,12 @@ void lifecycle_driver::leave_standby(bool is_behind, const char* failure) {
   machine_.end();
   is_gone_ = true;
   if (is_behind)
-    self_.plane().report({partition_report::kind::behind,
-                          self_.key(),
-                          self_.epoch(),
-                          {},
-                          failure,
-                          self_.actor().id()});
+    self_.plane().partitions().report({partition_report::kind::behind,
+                                       self_.key(),
+                                       self_.epoch(),
+                                       {},
+                                       failure,
+                                       self_.actor().id()});
   self_.actor().quit();
 }
 
@@ -405,7 +406,8 @@ outstanding_work lifecycle_driver::work() const {
           .has_mail = !mailbox.empty() || mailbox.has_earlier(),
           .lent = self_.lent,
           .waits_for_lent =
-              state() == life_state::draining && !self_.plane().hurries(),
+              state() == life_state::draining
+              && !self_.plane().stops().hurries(self_.plane().now()),
           .is_cut_off = is_cut_off(),
           .is_out_of_time = time_to_end() <= boot_time{0}};
 }
@@ -445,7 +447,7 @@ void lifecycle_driver::drain() {
   auto patience = static_cast<std::uint32_t>(
       std::chrono::ceil<std::chrono::seconds>(deadline).count());
   auto& open = self_.responses.open;
-  if (auto now = self_.plane().second();
+  if (auto now = self_.plane().clock().second();
       now > patience && !mailbox.expects_response())
     self_.responses.fail(open.take_open(now - patience), moved_first());
   open.wait_for_last();
@@ -537,7 +539,7 @@ void lifecycle_driver::drop_blocked_requests() {
   if (has_done(once::blocked_by_restart) && !self_.mailbox.expects_response()
       && plane.now() - cutoff_.load() >= orphaned_promise_grace)
     self_.responses.fail(self_.responses.open.take_open(), moved_first());
-  if (is_in_hook && plane.hurries())
+  if (is_in_hook && plane.stops().hurries(plane.now()))
     machine_.waits.deadline_passed();
   advance_stop();
   report_outlet_wait();
@@ -550,7 +552,7 @@ void lifecycle_driver::fail_blocked_asks() {
   auto blocked = plane.sender().held_in_pauses(
       self_.address(), [](const route&) { return true; });
   for (auto& call : self_.mailbox.entity_calls())
-    plane.with_slot(call.second, [&](slot& at, slot_env&) {
+    plane.slots().with_slot(call.second, [&](slot& at, slot_env&) {
       if (at.core.out().known().stage == stage::pausing)
         blocked.push_back(call.first);
     });
@@ -607,7 +609,7 @@ bool lifecycle_driver::finish_before_stop() {
     if (mailbox.last_request() == last_request)
       return true;
   }
-  if (self_.plane().hurries())
+  if (self_.plane().stops().hurries(self_.plane().now()))
     machine_.waits.deadline_passed();
   if (!mailbox.expects_response())
     return true;
@@ -766,7 +768,7 @@ void lifecycle_driver::report_end(const std::string& reason) {
     report.why = reason;
     report.actor = self_.actor().id();
   }
-  plane.report(std::move(report));
+  plane.partitions().report(std::move(report));
 }
 
 } // namespace troupe

@@ -11,7 +11,7 @@
 
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/message_runner.hpp>
-#include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/plane/endpoint/voucher.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>

@@ -10,7 +10,7 @@
 #include <troupe/actors/partition/partition.hpp>
 #include <troupe/actors/partition/partition_control.hpp>
 #include <troupe/actors/partition/skipped_mail.hpp>
-#include <troupe/actors/plane/envelope.hpp>
+#include <troupe/actors/plane/message/envelope.hpp>
 
 namespace troupe {
 

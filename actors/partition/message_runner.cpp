@@ -13,11 +13,11 @@
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
-#include <troupe/actors/plane/trace_scope.hpp>
-#include <troupe/actors/plane/voucher.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/voucher.hpp>
+#include <troupe/actors/plane/message/trace_scope.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/cluster/trace/span.hpp>
@@ -114,7 +114,7 @@ TROUPE_IN_PLACE message_credit credit_of(const caf::mailbox_element& x,
 // with a short timeout counts as that old at its deadline.
 TROUPE_IN_PLACE static std::uint32_t
 second_for_stop(partition_runtime& self, const message_extra* extra) {
-  auto now = self.plane().second();
+  auto now = self.plane().clock().second();
   if (!extra || !extra->limit)
     return now;
   auto second = (extra->limit.deadline - self.region().stop_deadline)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/plane/message_extra.hpp>
+#include <troupe/actors/plane/message/message_extra.hpp>
 
 namespace troupe {
 

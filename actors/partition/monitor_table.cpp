@@ -5,7 +5,7 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/registrations.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
 
 namespace troupe {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
 
 namespace troupe::replication {
 
@@ -150,7 +150,7 @@ void output_buffer::release(lock guard, caf::execution_unit* context) {
       if (std::exchange(awaits_lease_, true))
         break;
       guard.unlock();
-      self_.plane().notify_of_lease(self_.address());
+      self_.plane().clock().notify_of_lease(self_.address());
       continue; // the lease may have been extended meanwhile
     }
     if (std::size_t bytes = bytes_; bytes > 0 && !is_early)
@@ -187,7 +187,7 @@ void output_buffer::send(held_output output, bool has_lease,
       remote_sender::of(remote->to)->refuse(*remote->what);
   } else {
     auto& message = std::get<held_message>(output);
-    message.by->sender().release(message, has_lease);
+    message.by->release(message, has_lease);
     self_.plane().counters().taken_up.add(1);
   }
 }

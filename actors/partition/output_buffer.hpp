@@ -5,7 +5,7 @@
 #include <functional>
 #include <mutex>
 
-#include <troupe/actors/plane/held_output.hpp>
+#include <troupe/actors/plane/message/held_output.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
 #include <troupe/cluster/replication/commit_gate.hpp>
 

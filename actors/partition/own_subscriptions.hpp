@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include <troupe/actors/partition/moving_records.hpp>
-#include <troupe/actors/plane/subscription_port.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/cluster/topic/topic_hub.hpp>
 
 namespace troupe {

@@ -12,8 +12,8 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/promise_anchor.hpp>
-#include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/plane/endpoint/promise_anchor.hpp>
+#include <troupe/actors/plane/endpoint/voucher.hpp>
 #include <troupe/actors/router/region.hpp>
 #include <troupe/actors/subscriber/delivery_element.hpp>
 #include <troupe/cluster/map/unknown_field.hpp>
@@ -326,7 +326,7 @@ void partition::enqueue(caf::mailbox_element_ptr x, caf::execution_unit* ctx) {
 }
 
 void partition::launch(caf::execution_unit* ctx, bool lazy, bool hide) {
-  runtime_of(this).plane().partition_launched();
+  runtime_of(this).plane().partitions().launched();
   super::launch(runtime_of(this).threads_or(ctx), lazy, hide);
 }
 
@@ -357,7 +357,7 @@ bool partition::cleanup(caf::error&& reason, caf::execution_unit* host) {
   auto result = super::cleanup(std::move(reason), host);
   if (!has_stopped)
     self.life.report_end(text);
-  self.plane().partition_ended();
+  self.plane().partitions().ended();
   return result;
 }
 

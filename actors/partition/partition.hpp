@@ -18,10 +18,10 @@
 #include <troupe/actors/partition/handler_traits.hpp>
 #include <troupe/actors/partition/hook_function.hpp>
 #include <troupe/actors/partition/partition_context.hpp>
-#include <troupe/actors/plane/endpoint_actor.hpp>
-#include <troupe/actors/plane/key_list.hpp>
-#include <troupe/actors/plane/stream_place.hpp>
-#include <troupe/actors/plane/trace_scope.hpp>
+#include <troupe/actors/plane/endpoint/endpoint_actor.hpp>
+#include <troupe/actors/plane/endpoint/key_list.hpp>
+#include <troupe/actors/plane/message/stream_place.hpp>
+#include <troupe/actors/plane/message/trace_scope.hpp>
 #include <troupe/cluster/assert.hpp>
 
 namespace troupe {

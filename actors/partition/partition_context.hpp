@@ -7,7 +7,7 @@
 #include <caf/actor.hpp>
 #include <caf/intrusive_ptr.hpp>
 
-#include <troupe/actors/plane/region_context.hpp>
+#include <troupe/actors/plane/endpoint/region_context.hpp>
 #include <troupe/cluster/handoff/partition_state.hpp>
 #include <troupe/cluster/map/types.hpp>
 

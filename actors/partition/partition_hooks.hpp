@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include <troupe/actors/partition/event_batch.hpp>
-#include <troupe/actors/plane/key_list.hpp>
+#include <troupe/actors/plane/endpoint/key_list.hpp>
 #include <troupe/cluster/handoff/partition_state.hpp>
 
 namespace troupe {

@@ -7,8 +7,8 @@
 
 #include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/partition/registrations.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
 #include <troupe/cluster/text.hpp>
 

@@ -14,7 +14,7 @@
 #include <troupe/actors/partition/responder.hpp>
 #include <troupe/actors/partition/turn_driver.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 
 namespace troupe {
 
@@ -141,7 +141,7 @@ public:
   void report_failure(std::string where, const caf::error& error) const;
   void report_failure(std::string where, std::string text) const;
   void report(partition_report::kind what) const {
-    plane().report({what, key(), epoch()});
+    plane().partitions().report({what, key(), epoch()});
   }
   /// These two examine the current exception.
   bool policy_ends_actor() const;
@@ -176,6 +176,8 @@ public:
   }
   release release_time() const override;
   void buffer(replication::held_output&& output) override {
+    if (std::holds_alternative<replication::held_message>(output))
+      plane().counters().put_off.add(1);
     journal_->output.add(std::move(output));
   }
   const char* deadlock_of(const caf::mailbox_element& x) const override;

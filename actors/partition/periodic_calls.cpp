@@ -41,8 +41,8 @@ void periodic_calls::begin(const std::shared_ptr<entry>& one) {
   if (auto* stored = records_.find(one->name)) {
     std::int64_t due_ms = 0;
     std::from_chars(stored->data(), stored->data() + stored->size(), due_ms);
-    milliseconds left{due_ms
-                      - static_cast<std::int64_t>(self_.plane().time_ms(now))};
+    milliseconds left{
+        due_ms - static_cast<std::int64_t>(self_.plane().clock().time_ms(now))};
     constexpr milliseconds longest = std::chrono::years{100};
     wait = std::min<boot_time>(std::clamp(left, -longest, longest), wait);
   }
@@ -70,7 +70,7 @@ void periodic_calls::schedule(const std::shared_ptr<entry>& one) {
 void periodic_calls::record(const entry& one) {
   auto now = self_.plane().now();
   auto due_ms =
-      static_cast<std::int64_t>(self_.plane().time_ms(now))
+      static_cast<std::int64_t>(self_.plane().clock().time_ms(now))
       + std::chrono::round<std::chrono::milliseconds>(one.due - now).count();
   records_.put(one.name, std::to_string(due_ms));
 }

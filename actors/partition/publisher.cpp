@@ -4,7 +4,7 @@
 #include <utility>
 
 #include <troupe/actors/partition/partition_runtime.hpp>
-#include <troupe/actors/plane/scratch_bytes.hpp>
+#include <troupe/actors/plane/message/scratch_bytes.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/cluster/topic/partition_hubs.hpp>
 

@@ -4,7 +4,7 @@
 
 #include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/payload/type_name.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 
 namespace troupe {
 

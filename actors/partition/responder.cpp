@@ -5,10 +5,10 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/payload/payload.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
-#include <troupe/actors/plane/scratch_bytes.hpp>
-#include <troupe/actors/plane/voucher.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
+#include <troupe/actors/plane/endpoint/voucher.hpp>
+#include <troupe/actors/plane/message/scratch_bytes.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/in_place.hpp>
@@ -36,7 +36,7 @@ ledger::ended responder::close_unanswered(caller_id caller,
 caf::error responder::check_travel(const caf::type_erased_tuple& response) {
   auto& plane = self_.plane();
   if (!self_.region().api
-      && (!plane.checks_all_messages()
+      && (!plane.travel().checks_all
           || plane.find(self_.region().name)->has_entities()))
     return {};
   return plane.travel().of_response(response);
@@ -123,7 +123,7 @@ void responder::send(const replication::held_bytes& response, bool has_lease) {
                                           caf::message{}),
                 false, nullptr);
   self_.plane().counters().answered.add(1);
-  self_.plane().receiver().send_response(
+  self_.plane().addresses().replies().send_response(
       *remote_sender::of(response.to),
       response.asked.request_id().integer_value(), self_.epoch(),
       response.payload(), self_.region().name);

@@ -2,8 +2,8 @@
 
 #include <caf/mailbox_element.hpp>
 
-#include <troupe/actors/plane/held_output.hpp>
-#include <troupe/actors/plane/ledger.hpp>
+#include <troupe/actors/plane/endpoint/ledger.hpp>
+#include <troupe/actors/plane/message/held_output.hpp>
 
 namespace troupe {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <troupe/actors/plane/region_context.hpp>
+#include <troupe/actors/plane/endpoint/region_context.hpp>
 
 /// Refuses an actor that would lose its state, unless its program has said that
 /// it may.

@@ -23,7 +23,8 @@ void stop_preparation::cancel() {
 
 void stop_preparation::close() {
   if (!stop_ && self_.region().api && self_.plane().level() >= map_level_turns)
-    begin(self_.plane().map_version(), self_.plane().restarts(), nullptr);
+    begin(self_.plane().stops().map_version(), self_.plane().stops().restarts(),
+          nullptr);
 }
 
 bool stop_preparation::awaits_promises() const {
@@ -75,7 +76,8 @@ void stop_preparation::tick(boot_time now) {
   // Only old work lets requests in, or they could prolong the stop themselves.
   stop_->has_old_promises = stop_->has_old_promises && owes_promises();
   bool is_delayed = table_.has_older_handler() || stop_->has_old_promises;
-  if (auto& until = self_.plane().restart_is_delayed_until; stop_->is_restart) {
+  if (auto& until = self_.plane().stops().restart_is_delayed_until;
+      stop_->is_restart) {
     if (is_delayed)
       until = now + std::chrono::milliseconds{50};
     is_delayed = now < until.load();
@@ -91,11 +93,12 @@ void stop_preparation::tick(boot_time now) {
         {key_trouble::kind::holds_move, self_.key(), std::string{worst->key},
          worst->queued, now - *worst->waits_since},
         shown);
-    self_.plane().report({.what = partition_report::kind::prepared,
-                          .key = self_.key(),
-                          .epoch = self_.epoch(),
-                          .why = "key '" + for_people(worst->key, 100) + "'",
-                          .version = stop_->version});
+    self_.plane().partitions().report(
+        {.what = partition_report::kind::prepared,
+         .key = self_.key(),
+         .epoch = self_.epoch(),
+         .why = "key '" + for_people(worst->key, 100) + "'",
+         .version = stop_->version});
   }
   stop_->hold.reset();
 }

@@ -7,7 +7,7 @@
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/cluster/text.hpp>
@@ -98,7 +98,7 @@ bool stored_outputs::send(const std::string& name, const std::string& value) {
   auto& plane = self_.plane();
   proto::KeptOutput row;
   (void)row.ParseFromString(value);
-  auto to = plane.find_outlet(row.outlet());
+  auto to = plane.outlets().find(row.outlet());
   auto decoded = decode_message(plane.system(), row.payload(), row.key());
   auto* message = std::get_if<caf::message>(&decoded);
   if (!to || !message) {

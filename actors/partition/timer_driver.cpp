@@ -54,7 +54,7 @@ timer_driver::timer_driver(partition_runtime& self) : self_(self) {
 key_timers::time timer_driver::now() const {
   auto& plane = self_.plane();
   return key_timers::time{
-      std::chrono::milliseconds{plane.time_ms(plane.now())}};
+      std::chrono::milliseconds{plane.clock().time_ms(plane.now())}};
 }
 
 // -- changes ------------------------------------------------------------------

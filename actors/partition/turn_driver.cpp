@@ -7,8 +7,8 @@
 
 #include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
-#include <troupe/actors/plane/session_request.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
+#include <troupe/actors/plane/message/session_request.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 
 namespace troupe {
@@ -106,7 +106,8 @@ bool turn_driver::takes(caf::mailbox_element& x, bool is_routed,
     request.router = self_.router_of(credit);
     request.bytes = element_bytes + credit.payload_bytes;
     request.is_local_one_way =
-        !is_request && (!credit.router || self_.plane().cluster_rests());
+        !is_request
+        && (!credit.router || self_.plane().stops().cluster_rests());
   } else {
     request.is_direct = true;
     request.can_wait = false; // so a stop does not hold it
@@ -286,7 +287,7 @@ ask_chain turn_driver::chain_for(suspended_handler& handler,
   auto& plane = self_.plane();
   if (!handler.turn) {
     handler.turn = plane.new_turn();
-    handler.begun_at = plane.map_version();
+    handler.begun_at = plane.stops().map_version();
   }
   return incoming.awaited_by({self_.key(), handler.turn},
                              std::min(handler.begun_at, stop.begun_up_to()));

@@ -13,7 +13,7 @@
 #include <troupe/actors/partition/handler_traits.hpp>
 #include <troupe/actors/partition/stop_preparation.hpp>
 #include <troupe/actors/partition/turn_reports.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
 #include <troupe/cluster/turn/backlog_meter.hpp>
 #include <troupe/cluster/turn/deadlock_finder.hpp>
 

@@ -9,10 +9,10 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/handling.hpp>
-#include <troupe/actors/plane/partition_endpoint.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
-#include <troupe/actors/plane/trace_scope.hpp>
+#include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
+#include <troupe/actors/plane/message/trace_scope.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {

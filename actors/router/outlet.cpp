@@ -7,9 +7,9 @@
 #include <caf/actor_cast.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/handling.hpp>
-#include <troupe/actors/plane/partition_endpoint.hpp>
-#include <troupe/actors/plane/voucher.hpp>
+#include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
+#include <troupe/actors/plane/endpoint/voucher.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 
 namespace troupe {
 

@@ -8,7 +8,7 @@
 #include <caf/monitorable_actor.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/trace_scope.hpp>
+#include <troupe/actors/plane/message/trace_scope.hpp>
 #include <troupe/actors/router/asker.hpp>
 #include <troupe/cluster/entity/caller/key_watch.hpp>
 

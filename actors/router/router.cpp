@@ -9,8 +9,8 @@
 
 #include <troupe/actors/plain_actor.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/exactly.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/message/exactly.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/router/outlet.hpp>
 

@@ -8,10 +8,10 @@
 
 #include <caf/monitorable_actor.hpp>
 
-#include <troupe/actors/plane/key_list.hpp>
-#include <troupe/actors/plane/stream_place.hpp>
-#include <troupe/actors/plane/subscription_port.hpp>
-#include <troupe/actors/plane/to_partition.hpp>
+#include <troupe/actors/plane/endpoint/key_list.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
+#include <troupe/actors/plane/message/stream_place.hpp>
+#include <troupe/actors/plane/message/to_partition.hpp>
 #include <troupe/cluster/call/call.hpp>
 #include <troupe/cluster/ids.hpp>
 #include <troupe/cluster/map/error.hpp>

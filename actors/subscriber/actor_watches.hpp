@@ -9,7 +9,7 @@
 #include <tuple>
 
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/subscription_port.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/cluster/entity/caller/key_watch.hpp>
 
 namespace troupe::topics {

@@ -4,7 +4,7 @@
 
 #include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values.hpp>
-#include <troupe/actors/plane/subscription_port.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
 
 namespace troupe::topics {

@@ -45,7 +45,7 @@ failure check_subscription(const data_plane& plane, const region_plane& region,
 }
 
 key_layout usable_layout(const data_plane& plane, const region_plane& region) {
-  bool is_ready = plane.lease_end() != boot_time{0} && region.id != 0;
+  bool is_ready = plane.clock().lease_end() != boot_time{0} && region.id != 0;
   return is_ready ? region.layout() : key_layout{0, 0};
 }
 

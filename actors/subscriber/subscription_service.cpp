@@ -4,8 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include <troupe/actors/plane/partition_endpoint.hpp>
-#include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
+#include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
 #include <troupe/actors/subscriber/batch_maker.hpp>
 #include <troupe/actors/subscriber/subscription_checks.hpp>
 #include <troupe/cluster/entity/format/limits.hpp>
@@ -109,8 +109,9 @@ void subscription_service::run(subscription_request& request) {
     return request.refuse(errc::unknown_region,
                           "this node neither hosts nor proxies the region '"
                               + std::string{request.region} + "'");
-  auto actor = plane_.senders().remember(plane_.system(), request.actor);
-  if (!plane_.senders().mark_subscriber(actor))
+  auto actor =
+      plane_.addresses().senders().remember(plane_.system(), request.actor);
+  if (!plane_.addresses().senders().mark_subscriber(actor))
     return;
   switch (request.what) {
   case request_kind::subscribe:

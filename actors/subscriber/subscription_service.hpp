@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/actors/plane/subscription_port.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/actors/subscriber/actor_watches.hpp>
 #include <troupe/actors/subscriber/subscriber.hpp>
 #include <troupe/actors/subscriber/table_requester.hpp>

@@ -4,7 +4,7 @@
 
 #include <troupe/actors/caller/partition_requester.hpp>
 #include <troupe/actors/payload/payload.hpp>
-#include <troupe/actors/plane/session_request.hpp>
+#include <troupe/actors/plane/message/session_request.hpp>
 #include <troupe/cluster/topic/subscriber_table.hpp>
 
 namespace troupe::topics {

@@ -88,7 +88,7 @@ proto::StorageReply cut_cluster(const local_node& node,
   try {
     run(phase::probing, step::FINISH);
     run(phase::holding, step::HOLD);
-    cut.set_time_ms(node.actors.plane().time_ms(boot_now()));
+    cut.set_time_ms(node.actors.plane().clock().time_ms(boot_now()));
     run(phase::releasing, step::RELEASE);
     if (!node.wait_until(timeout, [&] {
           auto now = node.view();

@@ -63,7 +63,7 @@ step_runner::command(const proto::MapCommand& command) const {
   auto dated = command;
   if (dated.has_backup_taken() && dated.backup_taken().time_ms() == 0)
     dated.mutable_backup_taken()->set_time_ms(
-        node_.actors.plane().time_ms(boot_now()));
+        node_.actors.plane().clock().time_ms(boot_now()));
   auto answer = node_.command(dated);
   if (answer.code() != 0)
     throw std::runtime_error{answer.detail()};

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include <troupe/actors/plane/key_list.hpp>
+#include <troupe/actors/plane/endpoint/key_list.hpp>
 #include <troupe/nats/connection.hpp>
 #include <troupe/nats/worker.hpp>
 #include <troupe/runtime/support/complaints.hpp>

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/cluster/feed/types.hpp>
 #include <troupe/runtime/logger.hpp>
 

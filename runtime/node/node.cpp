@@ -3,7 +3,7 @@
 
 #include <tuple>
 
-#include <troupe/actors/plane/handling.hpp>
+#include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/runtime/logger.hpp>
@@ -152,7 +152,7 @@ void node::add_strategy(const std::string& name, placement_function place) {
 void outlet_tally::announce(node& by, const std::string& kind,
                             const void* client, const caf::actor& outlet) {
   caf::actor_cast<troupe::outlet*>(outlet)->stable_name =
-      by.impl_->node_.actors->plane().add_outlet(kind, client, outlet);
+      by.impl_->node_.actors->plane().outlets().add(kind, client, outlet);
 }
 
 std::shared_ptr<outlet_tally> outlet_tally::of(node& by,

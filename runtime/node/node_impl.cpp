@@ -56,7 +56,7 @@ bool node::impl::dismantle() {
       && (!awaits_actors || shutdown_.await_actors())
       && await("a partition, or a thread that sends to one",
                [this, &plane] {
-                 plane.await_partitions();
+                 plane.partitions().await_all();
                  plane.lifetime()->close();
                  node_.activity.reset(); // its thread reads the plane
                  pools_.clear();

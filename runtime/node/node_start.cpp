@@ -1,7 +1,7 @@
 #include <cerrno>
 #include <random>
 
-#include <troupe/actors/plane/payload_limits.hpp>
+#include <troupe/actors/plane/message/payload_limits.hpp>
 #include <troupe/actors/scheduling/processors.hpp>
 #include <troupe/actors/scheduling/run_soon.hpp>
 #include <troupe/actors/scheduling/thread_name.hpp>

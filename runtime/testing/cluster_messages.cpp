@@ -5,7 +5,7 @@
 #include <caf/make_actor.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/cluster/assert.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
 

@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/payload_limits.hpp>
+#include <troupe/actors/plane/message/payload_limits.hpp>
 #include <troupe/cluster/coordinator/disk_reports_pending.hpp>
 #include <troupe/cluster/link/settings.hpp>
 #include <troupe/cluster/map/codec.hpp>

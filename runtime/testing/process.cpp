@@ -53,7 +53,7 @@ process::process(config what, timeline& time, memory_network& net,
   set_time(time_.now());
   member_.emplace(*system_, *this);
   if (what_.checks_local_messages)
-    plane().check_all_messages();
+    plane().travel().checks_all = true;
   caf::actor_config cfg;
   sender_ = caf::make_actor<plain_sender, caf::actor>(
       system_->next_actor_id(), system_->node(), system_.get(), cfg);

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/actors/plane/subscription_port.hpp>
+#include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/runtime/call/declaration.hpp>
 
 namespace troupe::detail {

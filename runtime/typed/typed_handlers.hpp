@@ -13,8 +13,8 @@
 #include <caf/result.hpp>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/actors/plane/request_scope.hpp>
-#include <troupe/actors/plane/stream_place.hpp>
+#include <troupe/actors/plane/message/request_scope.hpp>
+#include <troupe/actors/plane/message/stream_place.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/runtime/typed/typed_partition.hpp>
 

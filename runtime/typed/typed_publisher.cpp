@@ -3,7 +3,7 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/publisher.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
-#include <troupe/actors/plane/session_request.hpp>
+#include <troupe/actors/plane/message/session_request.hpp>
 
 namespace troupe::detail {
 

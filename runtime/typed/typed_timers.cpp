@@ -11,7 +11,8 @@ namespace troupe::detail {
 
 timer_time cluster_now(const partition& self) {
   auto& plane = partition_runtime::of(self).plane();
-  return timer_time{std::chrono::milliseconds{plane.time_ms(plane.now())}};
+  return timer_time{
+      std::chrono::milliseconds{plane.clock().time_ms(plane.now())}};
 }
 
 void set_timer(partition& self, std::string_view key, std::string_view name,

@@ -9,7 +9,7 @@
 #include <caf/make_actor.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/actors/router/router.hpp>
 
 namespace troupe::test {

@@ -22,7 +22,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
-#include <troupe/actors/plane/slot_env.hpp>
+#include <troupe/actors/plane/slots/slot_env.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/assert.hpp>
 
@@ -102,7 +102,8 @@ public:
       net.all = &w;
       net.self = id;
       plane = std::make_shared<data_plane>(*w.sys, *this, make_router);
-      plane->report_to([this](const partition_report& x) { reported(x); });
+      plane->partitions().report_to(
+          [this](const partition_report& x) { reported(x); });
       region = &plane->region("r", w.partitions);
     }
     void attach() {
@@ -110,7 +111,7 @@ public:
       plane->attach({self, settings, [w = &all] { return w->now; }, started},
                     net);
       plane->region_known(region_id{1}, "r", all.partitions);
-      plane->lease_extended(all.now + 3600s);
+      plane->clock().lease_extended(all.now + 3600s);
     }
     void reported(const partition_report& what) {
       auto at = " " + std::to_string(what.epoch.value);
@@ -191,7 +192,8 @@ public:
       one->actors.clear();
       one->plane->end();
       // A node's coordinator releases them. Each keeps its plane alive.
-      one->plane->each_slot([](slot& at, auto&) { at.actor = nullptr; });
+      one->plane->slots().each_slot(
+          [](slot& at, auto&) { at.actor = nullptr; });
     }
     sys.reset();
   }
@@ -248,7 +250,7 @@ public:
       one->plane->tick();
   }
   void lease(std::size_t node, std::chrono::nanoseconds left) {
-    on(node).plane->lease_extended(now + left);
+    on(node).plane->clock().lease_extended(now + left);
   }
 
   // -- the coordinator's part -------------------------------------------------

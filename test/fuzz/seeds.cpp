@@ -10,7 +10,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/actors/payload/payload.hpp>
-#include <troupe/actors/plane/data_frames.hpp>
+#include <troupe/actors/plane/message/data_frames.hpp>
 #include <troupe/cluster/hex_text.hpp>
 #include <troupe/cluster/link/hello_codec.hpp>
 #include <troupe/cluster/link/wire.hpp>

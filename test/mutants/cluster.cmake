@@ -130,20 +130,20 @@ mutant(who_quits_while_it_stops_has_failed actor_partition
 mutant(what_nobody_answers_is_waited_for actor_partition
   actors/partition/lifecycle_driver.cpp "now > patience" "false"
   "*longer than a stop may take*")
-mutant(mailbox_has_no_bound actor_data_plane actors/plane/message_sender.cpp
-  "plane_.flow().update_crowded(at) && !a.here" "false && !a.here"
+mutant(mailbox_has_no_bound actor_data_plane actors/plane/sending/message_sender.cpp
+  "slots_.flow.update_crowded(at) && !a.here" "false && !a.here"
   "*senders fill a mailbox*")
-mutant(large_messages_have_no_bound actor_data_plane actors/plane/flow_control.cpp
+mutant(large_messages_have_no_bound actor_data_plane actors/plane/slots/flow_control.cpp
   "actor.local_payload * factor >= mailbox_bytes_max()" "false" "*of large messages*")
 mutant(large_messages_pass_the_door_uncounted actor_data_plane
-  actors/plane/flow_control.cpp "actor.local_payload < mailbox_bytes_max()" "true"
+  actors/plane/slots/flow_control.cpp "actor.local_payload < mailbox_bytes_max()" "true"
   "*of large messages*")
 mutant(mailboxes_of_a_node_have_no_bound actor_data_plane
   cluster/handoff/queue_room.hpp "used <= limit / 2" "true"
-  actors/plane/flow_control.cpp "*share what a node has room for*")
-mutant(routers_are_not_told_of_the_room actor_data_plane actors/plane/flow_control.cpp
+  actors/plane/slots/flow_control.cpp "*share what a node has room for*")
+mutant(routers_are_not_told_of_the_room actor_data_plane actors/plane/slots/flow_control.cpp
   "out.set_room(room);" ";" "*share what a node has room for*")
-mutant(next_actor_begins_crowded actor_data_plane actors/plane/message_receiver.cpp
+mutant(next_actor_begins_crowded actor_data_plane actors/plane/receiving/message_receiver.cpp
   "owner.local_done - static_cast<std::uint32_t>(s.door.entered());"
   "s.put_offset.load();" "*what another actor*")
 mutant(what_came_back_at_once_goes_first unit_handoff cluster/handoff/stream.hpp
@@ -935,12 +935,12 @@ mutant(lease_is_ignored_at_the_gate actor_partition
   "true" "*a closed gate lets nothing begin*")
 mutant(budget_is_ignored_at_the_gate actor_partition
   actors/partition/lifecycle_driver.cpp
-  "now + plane.cfg().settings.handler_budget < plane.lease_end()"
-  "now < plane.lease_end()" "*a closed gate lets nothing begin*")
-mutant(drop_is_not_counted actor_data_plane actors/plane/refusal_handler.cpp
-  "plane_.counters().drop(letter.why);" ";" "*a drop is counted once*")
-mutant(loss_is_not_counted actor_data_plane actors/plane/slot_env.hpp
-  "plane.counters().unknown.add(count);" ";" actors/plane/remote_streams.cpp
+  "now + plane.cfg().settings.handler_budget < plane.clock().lease_end()"
+  "now < plane.clock().lease_end()" "*a closed gate lets nothing begin*")
+mutant(drop_is_not_counted actor_data_plane actors/plane/slots/refusal_handler.cpp
+  "node_.counters().drop(letter.why);" ";" "*a drop is counted once*")
+mutant(loss_is_not_counted actor_data_plane actors/plane/slots/slot_env.hpp
+  "slots.node.counters().unknown.add(count);" ";" actors/plane/sending/remote_streams.cpp
   "*only what an owner had not reported*")
 
 # How a node goes in order.
@@ -1110,7 +1110,7 @@ mutant(own_address_speaks_for_all unit_bootstrap
 mutant(second_steps_have_no_last_turns actor_testing cluster/handoff/stop_waits.cpp
   "is_final && !take(final_rounds_)" "is_final" "*second steps*")
 mutant(what_has_waited_finds_the_link_full actor_testing
-  actors/plane/remote_streams.cpp "sent = send_as(link::frame_class::reserved);" ";"
+  actors/plane/sending/remote_streams.cpp "sent = send_as(link::frame_class::reserved);" ";"
   "*more than a link*")
 mutant(replay_brings_what_was_skipped unit_feed cluster/feed/reader_core.cpp
   " || skipped_.contains(one.number)" "" "*in replays too*")
@@ -1276,7 +1276,7 @@ mutant(mailbox_is_lost_behind_a_rollback actor_partition
   actors/partition/lifecycle_driver.cpp "self_.mailbox.give_back_skipped();" ""
   "*keeps its order if it cannot save")
 mutant(mailbox_is_lost_before_a_rollback actor_partition
-  actors/plane/message_receiver.cpp "e.actor()->epoch() == at" "false"
+  actors/plane/receiving/message_receiver.cpp "e.actor()->epoch() == at" "false"
   "*keeps its order if it cannot save")
 mutant(killed_actor_goes_on actor_partition actors/partition/lifecycle_driver.cpp
   "is_killed_ || !is_undecided_" "!is_undecided_" "*was killed does not go on*")

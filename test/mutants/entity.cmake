@@ -263,7 +263,7 @@ mutant(outcome_names_no_step sim_entity cluster/entity/transactions/entity_gate.
 mutant(decision_is_not_stored sim_entity cluster/entity/transactions/operator_decisions.cpp
   "step.save();" ";" "*a decision is repeated*")
 # INV-ENTITY-18
-mutant(entities_obey_small_frames actor_entity actors/plane/remote_streams.cpp
+mutant(entities_obey_small_frames actor_entity actors/plane/sending/remote_streams.cpp
   "!here.region.has_entities()" "true" "limits: the largest transaction*")
 # INV-TX-12
 mutant(abort_overrules_a_commit sim_entity cluster/entity/transactions/operator_decisions.cpp

@@ -19,7 +19,8 @@ namespace troupe {
 // Before its first lease, a node does not know the blocked messages, and its
 // map may be old.
 std::optional<v1::Welcome> client_service::welcome() {
-  if (view_.plane().lease_end() == boot_time{0} || view_.map_version() == 0)
+  if (view_.plane().clock().lease_end() == boot_time{0}
+      || view_.map_version() == 0)
     return std::nullopt;
   auto self = node_.self.copy();
   v1::Welcome out;

@@ -7,7 +7,7 @@
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/plain_actor.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/cluster/map/unmet_wishes.hpp>
 #include <troupe/cluster/text.hpp>

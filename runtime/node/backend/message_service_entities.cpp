@@ -101,7 +101,7 @@ void message_service::call_entity(const entities::entity_type& type,
   if (auto lost = refuse_if_cut_off(request.region))
     return done(*lost);
   // A procedure would run before this node knows the blocked messages.
-  if (view_.plane().lease_end() == boot_time{0})
+  if (view_.plane().clock().lease_end() == boot_time{0})
     return done(http::api_error{http::api_errc::starting,
                                 "the node has not joined its cluster yet"});
   auto& region = *view_.plane().find(request.region);

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/cluster/map/settings.hpp>
 
 namespace troupe {

@@ -26,9 +26,9 @@ public:
   time_note(const std::string& directory, const data_plane& plane) {
     watch_.add([this, &plane, path = directory + name] {
       auto now = plane.now();
-      if (now >= plane.lease_end())
+      if (now >= plane.clock().lease_end())
         return;
-      auto time_ms = plane.time_ms(now);
+      auto time_ms = plane.clock().time_ms(now);
       if (time_ms / 60'000 != stored_ms_ / 60'000
           && replace_file(disk::posix_file_system(), path,
                           std::to_string(time_ms) + '\n'))

@@ -307,14 +307,14 @@ node_view::partition_count(std::string_view region) {
 }
 
 bool node_view::is_stranded() const {
-  auto end = plane().lease_end();
+  auto end = plane().clock().lease_end();
   return end == boot_time{0}
          || boot_now() - node.options.settings.election_max >= end;
 }
 
 std::optional<http::api_error> node_view::cut_off() const {
   auto now = boot_now();
-  if (now < plane().lease_end())
+  if (now < plane().clock().lease_end())
     return std::nullopt;
   auto state = node.map.state();
   auto since = state.silent_since(now);
@@ -371,7 +371,8 @@ management::node_health node_view::health() {
 }
 
 std::uint64_t node_view::time_ms() const {
-  return plane().is_attached() ? plane().time_ms(boot_now()) : wall_ms();
+  return plane().is_attached() ? plane().clock().time_ms(boot_now())
+                               : wall_ms();
 }
 
 // The stored time may come from a false future.

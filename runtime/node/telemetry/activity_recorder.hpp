@@ -4,7 +4,7 @@
 #include <string>
 #include <thread>
 
-#include <troupe/actors/plane/region_table.hpp>
+#include <troupe/actors/plane/slots/region_table.hpp>
 #include <troupe/cluster/load/activity_history.hpp>
 #include <troupe/runtime/support/boot_clock.hpp>
 

@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include <troupe/actors/plane/event_receivers.hpp>
+#include <troupe/actors/plane/node/event_receivers.hpp>
 #include <troupe/runtime/http/api/event_ring.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
 #include <troupe/runtime/node/telemetry/event_lines.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <troupe/actors/member/entity_service.hpp>
-#include <troupe/actors/plane/region_table.hpp>
+#include <troupe/actors/plane/slots/region_table.hpp>
 #include <troupe/runtime/metrics/registry.hpp>
 
 namespace troupe {

@@ -204,9 +204,12 @@ TEST_CASE("coordinator: reports of another epoch or partition are ignored",
   n.pass(3s);
   using kind = partition_report::kind;
   for (auto what : {kind::started, kind::stopped, kind::failed}) {
-    n.plane->report({what, {region_id{1}, 0}, epoch{1}, std::nullopt, "old"});
-    n.plane->report({what, {region_id{1}, 77}, epoch{1}, std::nullopt, "none"});
-    n.plane->report({what, {region_id{8}, 0}, epoch{1}, std::nullopt, "none"});
+    n.plane->partitions().report(
+        {what, {region_id{1}, 0}, epoch{1}, std::nullopt, "old"});
+    n.plane->partitions().report(
+        {what, {region_id{1}, 77}, epoch{1}, std::nullopt, "none"});
+    n.plane->partitions().report(
+        {what, {region_id{8}, 0}, epoch{1}, std::nullopt, "none"});
   }
   n.pass(1s);
   CHECK(n.actors() == 4);

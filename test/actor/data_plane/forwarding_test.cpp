@@ -3,7 +3,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/actors/payload/protobuf_inspect.hpp>
-#include <troupe/actors/plane/ask_sink.hpp>
+#include <troupe/actors/plane/endpoint/ask_sink.hpp>
 #include <troupe/proto/message.pb.h>
 
 using namespace troupe;

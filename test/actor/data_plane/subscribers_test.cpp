@@ -3,7 +3,7 @@
 #include <test/actor/plane_world.hpp>
 #include <test/catch.hpp>
 
-#include <troupe/actors/plane/remote_sender.hpp>
+#include <troupe/actors/plane/addresses/remote_sender.hpp>
 
 using namespace troupe;
 using namespace troupe::test;
@@ -69,8 +69,8 @@ TEST_CASE("subscribers: what cannot travel is a dead letter, not their end",
   SECTION("nor is what their node cannot read") {
     const auto* there = remote_sender::of(
         caf::actor_cast<caf::strong_actor_ptr>(w.senders.at(0)));
-    w.on(1).plane->receiver().send_response(*there, 0, {},
-                                            std::string_view{"\x01\xff"});
+    w.on(1).plane->addresses().replies().send_response(
+        *there, 0, {}, std::string_view{"\x01\xff"});
     w.in_partition([&](partition* self) {
       self->send(w.senders.at(0), std::string{"more"});
     });

@@ -111,7 +111,7 @@ TEST_CASE("threads: [R-10] senders on two nodes through moves: each message "
   settings.hold_messages_max = senders * per_sender + 1;
   for (auto& one : sides) {
     one.plane = std::make_shared<data_plane>(sys, one, make_router);
-    one.plane->report_to(
+    one.plane->partitions().report_to(
         [&one](const partition_report& what) { one.reported(what); });
     one.region = &one.plane->region("r", 1);
   }
@@ -128,7 +128,7 @@ TEST_CASE("threads: [R-10] senders on two nodes through moves: each message "
                             settings, [] { return boot_time{1s}; }},
                            sides[i].net);
     sides[i].plane->region_known(region_id{1}, "r", 1);
-    sides[i].plane->lease_extended(3600s);
+    sides[i].plane->clock().lease_extended(3600s);
   }
   // Written by the one partition that lives, in turn on either node.
   std::mutex mutex;

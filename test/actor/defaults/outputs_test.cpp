@@ -56,8 +56,8 @@ struct posting_counter : durable_counter {
     auto made = caf::actor_cast<caf::actor>(
         troupe::make_plain_actor<post_office>(system(), of));
     caf::actor_cast<post_office*>(made)->stable_name =
-        troupe::partition_runtime::of(*this).plane().add_outlet("post",
-                                                                of.get(), made);
+        troupe::partition_runtime::of(*this).plane().outlets().add(
+            "post", of.get(), made);
     return made;
   }
 

@@ -43,14 +43,14 @@ TEST_CASE("durable: expired lease extensions do not accumulate work",
   c.run_for(100ms);
   c.slow_disk(owner, 0s);
   c.isolate(owner);
-  inside.plane->lease_extended({});
+  inside.plane->clock().lease_extended({});
   auto in_mailbox = bank.request(owner, "alice", add(1));
   c.run_for(3s);
 
   // Each registration for the next extension holds one reference.
   auto references = inside.actor->strong_refs.load();
   for (int i = 0; i < 10; ++i) {
-    inside.plane->lease_extended({});
+    inside.plane->clock().lease_extended({});
     c.run_for(1ms);
   }
   CHECK(inside.actor->strong_refs.load() == references);

@@ -276,7 +276,7 @@ TEST_CASE("once: a lease that ends within the handler is not its mistake",
       caf::message_handler pays{[this](const std::string& who,
                                        const Add& what) -> caf::result<Total> {
         persist(who, what);
-        plane_->lease_extended({});
+        plane_->clock().lease_extended({});
         if (!early_)
           return total(state.money[who]);
         auto promise = make_response_promise<Total>();

@@ -11,8 +11,8 @@ static bool is_time_off_by(probed_cluster& c, std::chrono::milliseconds error) {
       continue;
     auto& plane = machine_of(c, node).running->plane();
     troupe::wall_time seen{
-        std::chrono::milliseconds(plane.time_ms(plane.now()))};
-    if (plane.lease_end() > plane.now()
+        std::chrono::milliseconds(plane.clock().time_ms(plane.now()))};
+    if (plane.clock().lease_end() > plane.now()
         && abs(seen - c.wall_clock() - error) > troupe::clock_tolerance)
       return false;
   }

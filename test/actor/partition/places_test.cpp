@@ -4,7 +4,7 @@
 #include <test/catch.hpp>
 
 #include <troupe/actors/partition/feed_offsets.hpp>
-#include <troupe/actors/plane/ledger.hpp>
+#include <troupe/actors/plane/endpoint/ledger.hpp>
 
 using namespace troupe;
 using namespace troupe::test;

@@ -10,7 +10,7 @@
 
 #include <test/actor/node/directory.hpp>
 #include <test/actor/node/http_client.hpp>
-#include <troupe/actors/plane/sender_table.hpp>
+#include <troupe/actors/plane/addresses/sender_table.hpp>
 
 using namespace rooms;
 using troupe::test::eventually;

@@ -123,7 +123,7 @@ key_layout deployment::layout(const std::string& name) {
 
 std::uint64_t deployment::cluster_time_ms() {
   auto& plane = machines().live(0).plane();
-  return plane.time_ms(plane.now());
+  return plane.clock().time_ms(plane.now());
 }
 
 std::size_t deployment::subscribers(const std::string& name) {

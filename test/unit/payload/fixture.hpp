@@ -16,7 +16,7 @@
 #include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
-#include <troupe/actors/plane/wire_element.hpp>
+#include <troupe/actors/plane/message/wire_element.hpp>
 
 #include <test/catch.hpp>
 #include <test/protos/payload.pb.h>

@@ -1,7 +1,7 @@
 #include <numeric>
 
 #include <test/catch.hpp>
-#include <troupe/actors/plane/stopwatch_table.hpp>
+#include <troupe/actors/plane/meters/stopwatch_table.hpp>
 #include <troupe/cluster/load/activity_history.hpp>
 
 namespace troupe {

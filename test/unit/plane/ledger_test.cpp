@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-#include <troupe/actors/plane/ledger.hpp>
+#include <troupe/actors/plane/endpoint/ledger.hpp>
 #include <troupe/actors/scheduling/sharded_counter.hpp>
 #include <troupe/actors/scheduling/small_mutex.hpp>
 

@@ -1,4 +1,4 @@
-#include <troupe/actors/plane/message_head.hpp>
+#include <troupe/actors/plane/message/message_head.hpp>
 
 #include <algorithm>
 #include <cstring>

@@ -4,7 +4,7 @@
 
 #include <test/catch.hpp>
 
-#include <troupe/actors/plane/request_table.hpp>
+#include <troupe/actors/plane/slots/request_table.hpp>
 
 using namespace troupe;
 

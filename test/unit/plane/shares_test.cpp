@@ -3,7 +3,7 @@
 
 #include <test/catch.hpp>
 
-#include <troupe/actors/plane/once_table.hpp>
+#include <troupe/actors/plane/node/once_table.hpp>
 
 using namespace troupe;
 using namespace std::chrono_literals;
