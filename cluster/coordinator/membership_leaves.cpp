@@ -32,6 +32,13 @@ bool owns_nothing(const shard_map& map, node_id id) {
   return std::ranges::none_of(map.nodes(), takes) || runs_nothing(map, id);
 }
 
+// Partitions that arrived late and have no successor are saved by the node
+// itself, which needs the map for that.
+bool must_save_first(const entry_builder& b, const node_record& node) {
+  return b.members.voters != std::vector{node.id} && !node.lacks_disk()
+         && !runs_nothing(b.map, node.id);
+}
+
 // A failure elsewhere can make a node the only replica after it has asked to
 // leave. The next owner must then catch up from it first.
 bool is_only_replica(const shard_map& map, node_id id) {
@@ -219,7 +226,9 @@ void membership_planner::add_leave(entry_builder& b, node_id id,
   bool group_changes_first =
       stays_member ? other_vote_goes(b, id)
                    : is_member(b.members, id) && b.members.voters.size() > 1;
-  if (group_changes_first)
+  if (!stays_member && must_save_first(b, *node))
+    leaving_.erase(id);
+  else if (group_changes_first)
     round.others_go = true;
   else if (!stays_member)
     add_left(b, *node);
@@ -245,11 +254,7 @@ void membership_planner::add_vote(entry_builder& b, node_id id,
     add_last_vote(b, id);
 }
 
-// The node itself saves partitions that arrived late and have no successor.
 void membership_planner::add_left(entry_builder& b, const node_record& node) {
-  if (b.members.voters != std::vector{node.id} && !node.lacks_disk()
-      && !runs_nothing(b.map, node.id))
-    return;
   auto& cmd = *b.add(leaves_.at(node.id).from).mutable_node_left();
   cmd.set_node(node.id.value);
   cmd.set_incarnation(node.incarnation.value);

@@ -1251,6 +1251,9 @@ mutant(vote_goes_before_its_successor unit_coordinator cluster/coordinator/voter
 mutant(successor_is_awaited_for_ever unit_coordinator
   cluster/coordinator/membership_leaves.cpp "is_one_of_three(b.members, id)" "false"
   "*waits for a successor*")
+mutant(owner_leaves_the_group_unsaved unit_coordinator
+  cluster/coordinator/membership_leaves.cpp
+  "!stays_member && must_save_first(b, *node)" "false" "*stays in the group")
 mutant(voter_stops_while_the_group_changes unit_coordinator
   cluster/coordinator/membership_leaves.cpp "other_vote_goes(b, id)" "false"
   "*about to lose one")

@@ -62,7 +62,13 @@ TEST_CASE("coordinator: what nobody can start any more does not keep a node "
       all(l);
     }
   }
-  SECTION("the others drain") {
+  SECTION("the others drain, and it has no disk to save them on") {
+    proto::MapEntry entry;
+    lab::add_up(entry, 2);
+    entry.mutable_commands(0)->mutable_node_up()->set_lease_ms(1000);
+    l.apply(entry);
+    REQUIRE(l.map.node(node_id{2})->lacks_disk());
+    REQUIRE(l.row(p).owner == node_id{2});
     l.intend(1, proto::INTENT_DRAIN);
     l.intend(3, proto::INTENT_DRAIN);
     l.intend(4, proto::INTENT_DRAIN);

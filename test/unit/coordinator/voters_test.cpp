@@ -431,6 +431,17 @@ TEST_CASE("voters: none stops with its vote while another is about to lose one",
   CHECK_FALSE(l.map.is_up(node_id{3}));
 }
 
+TEST_CASE("voters: one that must save its partitions stays in the group",
+          "[unit][coordinator]") {
+  coordinator_lab l{2};
+  l.run();
+  l.intend(1, proto::INTENT_DRAIN);
+  ask_to_leave(l, 2);
+  l.run_for(1s);
+  REQUIRE(l.row(l.owned_by(2)).stage == stage::running);
+  CHECK(l.leader.leaving().empty());
+}
+
 TEST_CASE("voters: the last one with a disk leaves its vote to none without",
           "[unit][coordinator]") {
   group g{2};
