@@ -108,6 +108,9 @@ std::optional<sent_refusal> decode_refusal(std::string_view bytes) {
   x.what.code =
       known ? static_cast<refusal_code>(in.code()) : refusal_code::owner;
   x.what.text = in.text();
+  // An earlier release would advise a rolling upgrade, which cannot work.
+  if (x.what.code == refusal_code::protocol)
+    x.what.text = in.text().substr(0, in.text().rfind("; ")) + protocol_advice;
   x.what.owner_code = known ? in.owner_code() : in.code();
   x.incarnation = troupe::incarnation{in.incarnation()};
   return x;

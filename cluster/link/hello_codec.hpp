@@ -10,6 +10,10 @@
 /// answers nothing for what no correct peer sends.
 namespace troupe::link {
 
+/// How a refusal for the lack of a common protocol ends.
+inline constexpr const char* protocol_advice =
+    "; stop all nodes, then start them with the newer release";
+
 /// A refusal as it travels, with the incarnation of who refuses (none: it has
 /// no id yet).
 struct sent_refusal {

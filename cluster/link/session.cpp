@@ -4,6 +4,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/hex_text.hpp>
+#include <troupe/cluster/link/hello_codec.hpp>
 
 namespace troupe::link {
 
@@ -35,11 +36,10 @@ std::uint32_t choose_protocol(protocol_range a, protocol_range b) {
 std::optional<refusal> check_hello(const hello& x, const identity& self,
                                    protocol_range ours) {
   if (choose_protocol(x.protocol, ours) < std::max(x.protocol.min, ours.min))
-    return refusal{
-        refusal_code::protocol,
-        name_of(x.from) + " speaks link protocol " + text_of(x.protocol) + ", "
-            + name_of(self) + " speaks " + text_of(ours)
-            + "; stop all nodes, then start them with the newer release"};
+    return refusal{refusal_code::protocol,
+                   name_of(x.from) + " speaks link protocol "
+                       + text_of(x.protocol) + ", " + name_of(self) + " speaks "
+                       + text_of(ours) + protocol_advice};
   if (x.from.cluster != self.cluster)
     return refusal{refusal_code::cluster,
                    name_of(x.from) + " belongs to cluster "

@@ -270,6 +270,9 @@ TEST_CASE("wire: hellos and refusals survive the wire", "[unit][link]") {
   REQUIRE(back);
   CHECK(back->what == no.what);
   CHECK(back->incarnation == no.incarnation);
+  no.what = {refusal_code::protocol, "it speaks 2; upgrade the older first"};
+  CHECK(decode_refusal(encode(no))->what.text
+        == std::string{"it speaks 2"} + protocol_advice);
 }
 
 TEST_CASE("wire: a hello that no correct node sends does not decode [R-21]",
