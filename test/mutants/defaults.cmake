@@ -2,6 +2,7 @@
 # of cluster/timer/README.md and for INV-TOPIC-6.
 set(planned "registration simulation: planned*")
 set(crashes "registration simulation: a crash*")
+set(backlog "*a backlog moves*")
 set(own actors/partition/own_subscriptions.cpp)
 
 # INV-TIMER-1
@@ -18,8 +19,8 @@ mutant(timer_counts_before_its_handler actor_defaults
 # INV-TOPIC-6
 mutant(hub_forgets_its_backlog actor_defaults ${own}
   "row.backlog())" "proto::SavedHub::Member::default_instance().backlog())"
-  ${planned})
+  ${backlog})
 mutant(hub_counts_twice actor_defaults ${own}
-  "records_.erase(hub_name);" ";" ${crashes})
+  "records_.erase(hub_name);" ";" ${backlog})
 mutant(hub_crash_is_no_gap actor_defaults ${own}
   "follow(name, !is_new && !members_.contains(name));" "follow(name, false);" ${crashes})

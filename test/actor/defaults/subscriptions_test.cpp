@@ -57,11 +57,13 @@ struct clumsy_follower : troupe::typed_partition<follower> {
   int failures = 0;
 };
 
-/// Fails at its second tick, after a wait.
+/// Waits in each tick, and then fails at the one with this number.
 struct slow_follower : troupe::typed_partition<follower> {
   slow_follower(caf::actor_config& cfg, troupe::partition_context context,
-                beats::names* to)
-      : typed_partition(cfg, std::move(context)), got(to) {}
+                beats::names* to, int failing)
+      : typed_partition(cfg, std::move(context)),
+        got(to),
+        failing_tick(failing) {}
 
   void on(key_type key, const beats::Follow& m) {
     subscribe<beats::drum>(this, key, m);
@@ -70,13 +72,14 @@ struct slow_follower : troupe::typed_partition<follower> {
   void on(key_type, const beats::Welcome&) { got->push_back("welcome"); }
   task<void> on(key_type key, const beats::Tick&) {
     *co_await ask<sleeper>(key, sleep_of(50));
-    if (++ticks == 2)
+    if (++ticks == failing_tick)
       throw std::runtime_error{"not now"};
     got->push_back("tick");
   }
   void on(key_type, const troupe::gap&) { got->push_back("gap"); }
 
   beats::names* got;
+  int failing_tick;
   int ticks = 0;
 };
 
@@ -106,7 +109,7 @@ TEST_CASE("own subscriptions: a handler that fails after a wait gets a gap",
   beats::names got;
   beats::band c{beats::kind::durable};
   c.spawn_region<sleeper_actor>({.partitions = 1});
-  c.spawn_region<slow_follower>({.partitions = 1}, &got);
+  c.spawn_region<slow_follower>({.partitions = 1}, &got, 2);
   c.settle();
   c.ask<follower>("k", follow("ann")).get().value();
   c.run_for(1s);
@@ -117,6 +120,31 @@ TEST_CASE("own subscriptions: a handler that fails after a wait gets a gap",
   *c.send(beat());
   c.run_for(1s);
   CHECK(got == beats::names{"welcome", "tick", "gap", "welcome", "tick"});
+}
+
+TEST_CASE("own subscriptions: a backlog moves, and a crash does not repeat it",
+          "[actor][defaults]") {
+  beats::names got;
+  beats::band c{beats::kind::durable};
+  c.spawn_region<sleeper_actor>({.partitions = 1});
+  auto followers = c.spawn_region<slow_follower>(durable, &got, 0);
+  c.settle();
+  c.ask<follower>("k", follow("ann")).get().value();
+  c.run_for(1s);
+  *c.send(beat(100));
+  c.run_for(200ms);
+  auto next = next_node(followers);
+  followers.move(0u, next);
+  c.run_until([&] { return followers.owner(0u) == next; });
+  REQUIRE(got.size() < 50);
+  c.run_for(10s);
+  CHECK(std::ranges::count(got, "tick") == 100);
+  CHECK(got.size() == 101);
+  got.clear();
+  crash_owner(c, followers);
+  c.run_for(20s);
+  CHECK(std::ranges::count(got, "tick") == 0);
+  CHECK(std::ranges::contains(got, "gap"));
 }
 
 TEST_CASE("own subscriptions: publications during a move and a restart arrive",
