@@ -8,17 +8,15 @@
 #include <caf/scheduled_actor.hpp>
 
 #include <troupe/actors/error.hpp>
-#include <troupe/actors/payload/payload.hpp>
 #include <troupe/actors/plane/message/handling.hpp>
-#include <troupe/actors/plane/message/payload_limits.hpp>
 #include <troupe/actors/plane/message/request_scope.hpp>
-#include <troupe/actors/plane/message/scratch_bytes.hpp>
-#include <troupe/actors/plane/message/wire_element.hpp>
+#include <troupe/actors/plane/message/trace_scope.hpp>
 #include <troupe/actors/router/actor_request.hpp>
 #include <troupe/actors/router/outlet.hpp>
 #include <troupe/actors/router/router.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
 #include <troupe/cluster/call/ask_all.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -26,6 +24,7 @@ using calls::receiver;
 
 ask_service::ask_service(data_plane& plane)
     : plane_(plane), open_(plane, complete_with) {
+  plane.streams().set_tickets(open_);
 }
 
 // The asks of a handler are part of the request that it works for.
@@ -131,47 +130,58 @@ void ask_service::start_and_wait(calls::call&& request) {
   wait_for_call(*this, std::move(request));
 }
 
+TROUPE_IN_PLACE errc ask_service::send_with_ticket(region_plane& region,
+                                                   partition_id partition,
+                                                   calls::call& request,
+                                                   typed_message&& message) {
+  auto add = [&](const sent_on& stream) -> std::uint64_t {
+    message.id = open_.add(message.limit.deadline, std::move(request.done),
+                           share_of(region, request), stream);
+    return open_.is_stopped() ? 0 : message.id.request_id().integer_value();
+  };
+  const remote_streams::ticket_issuer issue = add;
+  bool is_sent = plane_.sender().try_send(region, partition, message, &issue);
+  if (message.id.is_request())
+    open_.watch(message.limit.deadline);
+  else
+    add({});
+  if (is_sent)
+    return errc::none;
+  message.sender = open_.address();
+  if (!open_.is_stopped())
+    return plane_.sender().accept_at(region, partition, std::move(message),
+                                     open_.loop().context());
+  open_.fail(message.id, {errc::stopping, "this node is stopping", {}});
+  return errc::stopping;
+}
+
 // The plane answers a request that it refuses.
 errc ask_service::send(region_plane& region, calls::call& request) {
-  scratch_bytes<payload_bytes> payload;
-  encode_payload(request.type, request.payload, payload.bytes);
-  auto message =
-      wire_element::make(plane_.system(), request.key, payload.bytes);
-  auto& extra = static_cast<wire_element&>(*message).extra;
+  auto partition = target_of(region, request);
+  if (partition < region.slots.size())
+    region.slots[partition].prefetch_stream();
+  typed_message message{request.key, request.type, request.payload};
   if (request.done) {
     auto now = plane_.now();
-    extra.limit = {now, now + request.timeout};
-    extra.chain = std::move(request.chain);
+    message.limit = {now, now + request.timeout};
+    message.chain = std::move(request.chain);
   }
+  if (request.done && !request.actor)
+    return send_with_ticket(region, partition, request, std::move(message));
   caf::execution_unit* context = nullptr;
   if (request.actor) {
-    message->sender = actor_of(request).ctrl();
+    message.sender = actor_of(request).ctrl();
     context = home_context(*region.router->ctrl(), actor_of(request).context());
     partition_key at{};
     if (handling_now())
-      at = {region_id{region.id}, target_of(region, request)};
+      at = {region_id{region.id}, partition};
     if (request.done)
-      message->mid = await_response(request, request.timeout, {}, at);
-  } else if (request.done) {
-    auto [sender, id] = open_.add(extra.limit.deadline, std::move(request.done),
-                                  share_of(region, request));
-    if (!sender) {
-      open_.fail(id, {errc::stopping, "this node is stopping", {}});
-      return errc::stopping;
-    }
-    message->sender = std::move(sender);
-    message->mid = id;
-    context = open_.loop().context();
+      message.id = await_response(request, request.timeout, {}, at);
   }
-  if (!request.partition)
-    return plane_.sender().accept(region, request.key, std::move(message),
-                                  context);
-  if (*request.partition >= region.partitions)
-    return plane_.refusals().refuse(*message, region,
-                                    errc::partition_out_of_range,
-                                    "the region has fewer partitions by now");
-  return plane_.sender().accept_at(region, *request.partition,
-                                   std::move(message), context);
+  auto& sender = plane_.sender();
+  return sender.try_send(region, partition, message)
+             ? errc::none
+             : sender.accept_at(region, partition, std::move(message), context);
 }
 
 // The gateway holds the call until its sender's events are committed. Its own

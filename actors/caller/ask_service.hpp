@@ -44,6 +44,8 @@ private:
   failure check(const calls::call& request, const region_plane* region);
   errc refuse(calls::call&& request, const failure& why);
   errc send(region_plane& region, calls::call& request);
+  errc send_with_ticket(region_plane& region, partition_id partition,
+                        calls::call& request, typed_message&& message);
   errc call_entity(region_plane& region, calls::call&& request);
   errc ask_all(region_plane& region, calls::call&& request);
 

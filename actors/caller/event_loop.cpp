@@ -8,6 +8,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
+#include <troupe/actors/plane/message/reply_batch.hpp>
 #include <troupe/actors/scheduling/after_messages.hpp>
 #include <troupe/actors/scheduling/spawn_from_any_thread.hpp>
 
@@ -40,7 +41,10 @@ public:
   const char* name() const override { return "troupe.event_loop"; }
 
   caf::behavior make_behavior() override {
-    return {[this](caf::flush_atom) { loop_->run_posted(); },
+    return {[this](const reply_batch& replies) {
+              loop_->on_batch_(replies, shared_->is_destroyed);
+            },
+            [this](caf::flush_atom) { loop_->run_posted(); },
             [this](std::uint64_t id) { loop_->run_delayed(id); }};
   }
 
@@ -61,8 +65,9 @@ private:
   std::shared_ptr<shared_state> shared_;
 };
 
-event_loop::event_loop(caf::actor_system& system, reply_handler on_reply)
-    : on_reply_(std::move(on_reply)) {
+event_loop::event_loop(caf::actor_system& system, reply_handler on_reply,
+                       batch_handler on_batch)
+    : on_reply_(std::move(on_reply)), on_batch_(std::move(on_batch)) {
   actor_ =
       spawn_from_any_thread([&] { return system.spawn<loop_actor>(this); });
 }

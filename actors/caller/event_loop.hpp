@@ -15,6 +15,8 @@
 
 namespace troupe {
 
+class reply_batch;
+
 /// Runs tasks and replies one at a time, on an actor. Callbacks and procedures
 /// run here, so they hold no lock of the data plane.
 ///
@@ -24,8 +26,13 @@ public:
   using task = std::function<void()>;
   using reply_handler =
       std::function<void(std::uint64_t request, caf::type_erased_tuple& reply)>;
+  /// A callback may destroy the loop and its owner, which sets the flag.
+  using batch_handler =
+      std::function<void(const reply_batch&, const bool& is_destroyed)>;
 
-  event_loop(caf::actor_system& system, reply_handler on_reply);
+  /// Only requests with `reply_batch::mark` need `on_batch`.
+  event_loop(caf::actor_system& system, reply_handler on_reply,
+             batch_handler on_batch = nullptr);
   ~event_loop();
   event_loop(const event_loop&) = delete;
   event_loop& operator=(const event_loop&) = delete;
@@ -57,6 +64,7 @@ private:
   void run_delayed(std::uint64_t id);
 
   reply_handler on_reply_;
+  batch_handler on_batch_;
   const std::shared_ptr<shared_state> shared_ =
       std::make_shared<shared_state>();
   std::mutex mutex_; // guards the rest

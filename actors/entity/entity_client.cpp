@@ -33,9 +33,9 @@ std::string run_id_of(const data_plane& plane) {
 }
 
 entity_client::entity_client(caf::actor_system& system, data_plane& plane,
-                             partition_requester& requester, bool is_simulated)
+                             open_requests& requests, bool is_simulated)
     : plane_(plane),
-      requester_(requester),
+      requests_(requests),
       is_simulated_(is_simulated),
       loop_(system, [this](auto id, auto& reply) { on_reply(id, reply); }) {
 }
@@ -66,7 +66,7 @@ node_id entity_client::owner_of(std::string_view region,
 
 void entity_client::ask(std::string_view region, partition_id partition,
                         request_kind kind, std::string bytes, completion done) {
-  requester_.request(
+  requests_.request(
       region, partition, kind, std::move(bytes),
       [this, done = std::move(done)](const outcome& result) mutable {
         loop_.post([done = std::move(done), code = result.code,

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include <troupe/actors/caller/event_loop.hpp>
-#include <troupe/actors/caller/partition_requester.hpp>
+#include <troupe/actors/caller/open_requests.hpp>
 #include <troupe/actors/entity/mistake_list.hpp>
 #include <troupe/actors/entity/outbox_link.hpp>
 #include <troupe/actors/plane/data_plane.hpp>
@@ -32,7 +32,7 @@ class entity_client final : public procedure_environment,
                             private dispatcher::directory {
 public:
   entity_client(caf::actor_system& system, data_plane& plane,
-                partition_requester& requester, bool is_simulated);
+                open_requests& requests, bool is_simulated);
 
   errc submit(call&& request, unsigned depth) override;
   /// Completes a call without sending it, and returns the code.
@@ -105,7 +105,7 @@ private:
   void complete(finished_calls calls);
 
   data_plane& plane_;
-  partition_requester& requester_;
+  open_requests& requests_;
   const bool is_simulated_;
   mistake_list mistakes_;
   result_waiter results_{*this};

@@ -73,9 +73,9 @@ entity_runtime::entity_runtime(caf::actor_system& system, data_plane& plane,
     : is_simulated(kind == threads::simulated),
       system_(system),
       plane_(plane),
-      requester_(plane),
-      client_(system, plane, requester_, is_simulated),
-      watches_(plane, requester_),
+      requests_(plane),
+      client_(system, plane, requests_, is_simulated),
+      watches_(plane, requests_),
       effects_(system, plane, client_.loop(), *this, kind == threads::real) {
 }
 
@@ -195,8 +195,8 @@ void entity_runtime::run_batch(const entity_type& type, partition_id partition,
                                          plane_.now() + hold_patience, done);
       });
     };
-  requester_.request(type.name, partition, request_kind::batch,
-                     std::move(batch), std::move(done));
+  requests_.request(type.name, partition, request_kind::batch, std::move(batch),
+                    std::move(done));
 }
 
 std::unique_ptr<key_watch> entity_runtime::watch(const entity_type& type,
@@ -308,7 +308,7 @@ void entity_runtime::stop() {
   effects_.stop();
   client_.stop();
   watches_.stop();
-  requester_.stop();
+  requests_.stop();
 }
 
 } // namespace troupe::entities

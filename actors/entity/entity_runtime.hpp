@@ -96,9 +96,9 @@ private:
 
   caf::actor_system& system_;
   data_plane& plane_;
-  partition_requester requester_;
+  open_requests requests_;
   entity_client client_;
-  find_service finds_{requester_, plane_};
+  find_service finds_{requests_, plane_};
   watch_service watches_;
   view_service views_{client_, [this] { return local_views(); }};
   effect_runner effects_;

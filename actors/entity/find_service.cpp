@@ -13,8 +13,8 @@ void find_service::gather(std::string_view region, std::string_view request,
   auto deadline = boot_time::max();
   if (query.timeout_ms() > 0)
     deadline = plane_.now() + std::chrono::milliseconds{query.timeout_ms()};
-  requester_.loop().post([this, region, is_valid, deadline,
-                          query = std::move(query), done = std::move(done)] {
+  requests_.loop().post([this, region, is_valid, deadline,
+                         query = std::move(query), done = std::move(done)] {
     if (!is_valid)
       return done({errc::malformed_message, {}, malformed_query});
     auto& waiting = regions_[region].waiting;
@@ -41,8 +41,8 @@ void find_service::start_next(std::string_view region) {
   queries.waiting.pop_front();
   auto ask = [this, region](partition_id p, std::string bytes,
                             completion done) {
-    requester_.request(region, p, request_kind::index, std::move(bytes),
-                       std::move(done));
+    requests_.request(region, p, request_kind::index, std::move(bytes),
+                      std::move(done));
   };
   gather_index(ask, next.query,
                [this, region, &queries,

@@ -3,7 +3,7 @@
 #include <deque>
 #include <string>
 
-#include <troupe/actors/caller/partition_requester.hpp>
+#include <troupe/actors/caller/open_requests.hpp>
 #include <troupe/cluster/entity/format/records.hpp>
 #include <troupe/proto/view.pb.h>
 
@@ -12,11 +12,11 @@ namespace troupe::entities {
 /// Answers queries for all partitions that this node has of a region. Only a
 /// few run at a time, so that they leave room for calls in the mailboxes.
 ///
-/// Threads: any. Completions run on the requester's event loop.
+/// Threads: any. Completions run on the event loop of `requests`.
 class find_service {
 public:
-  find_service(partition_requester& requester, const data_plane& plane)
-      : requester_(requester), plane_(plane) {}
+  find_service(open_requests& requests, const data_plane& plane)
+      : requests_(requests), plane_(plane) {}
 
   /// `region` has static storage.
   void gather(std::string_view region, std::string_view request,
@@ -36,7 +36,7 @@ private:
 
   void start_next(std::string_view region);
 
-  partition_requester& requester_;
+  open_requests& requests_;
   const data_plane& plane_;
   std::map<std::string_view, region_queries> regions_; // used on the loop
 };

@@ -65,9 +65,9 @@ void watch_service::schedule(lock guard) {
   bool ticks = !hub_->is_idle() && !std::exchange(tick_posted_, true);
   guard.unlock();
   if (flushes)
-    requester_.loop().post([this] { flush(); });
+    requests_.loop().post([this] { flush(); });
   if (ticks)
-    requester_.loop().after(std::chrono::milliseconds{100}, [this] { tick(); });
+    requests_.loop().after(std::chrono::milliseconds{100}, [this] { tick(); });
 }
 
 void watch_service::flush() {
@@ -78,7 +78,7 @@ void watch_service::flush() {
   auto polls = hub_->take_polls();
   schedule(std::move(guard));
   for (auto& one : polls)
-    requester_.request(
+    requests_.request(
         one.region, one.partition, request_kind::watch, std::move(one.bytes),
         [this, id = one.id, region = one.region](const outcome& result) {
           finished(id, region, result);

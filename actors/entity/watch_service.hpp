@@ -7,18 +7,18 @@
 #include <string>
 #include <string_view>
 
-#include <troupe/actors/caller/partition_requester.hpp>
+#include <troupe/actors/caller/open_requests.hpp>
 #include <troupe/cluster/entity/caller/watch_hub.hpp>
 
 namespace troupe::entities {
 
 /// Connects a node's `watch_hub` to its partitions and its watchers.
 ///
-/// Threads: any. Callbacks run on the requester's event loop.
+/// Threads: any. Callbacks run on the event loop of `requests`.
 class watch_service final : private dispatcher::directory {
 public:
-  watch_service(data_plane& plane, partition_requester& requester)
-      : plane_(plane), requester_(requester) {}
+  watch_service(data_plane& plane, open_requests& requests)
+      : plane_(plane), requests_(requests) {}
 
   /// `region` has static storage.
   std::unique_ptr<key_watch> add(std::string_view region, std::string key,
@@ -37,7 +37,7 @@ private:
                 const outcome& result);
 
   data_plane& plane_;
-  partition_requester& requester_;
+  open_requests& requests_;
   std::mutex mutex_;             // guards the rest
   std::optional<watch_hub> hub_; // from the first use
   std::map<watch_hub::watcher_id, std::shared_ptr<watch_callback>> callbacks_;

@@ -14,8 +14,9 @@ namespace troupe {
 /// The response handlers of a partition's typed asks. CAF searches a list for
 /// each response, whereas these are found by their tickets.
 struct ask_table : ticket_table<caf::behavior> {
-  /// Sets tickets apart from CAF's own request IDs.
-  static constexpr std::uint64_t mark = std::uint64_t{1} << ticket_bits;
+  /// Sets tickets apart from CAF's own request IDs, and from
+  /// `reply_batch::mark`.
+  static constexpr std::uint64_t mark = std::uint64_t{2} << ticket_bits;
 
   static bool has_ticket(caf::message_id id) {
     return (id.integer_value() & mark) != 0;

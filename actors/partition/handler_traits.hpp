@@ -3,6 +3,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <typeinfo>
+
+#include <caf/result.hpp>
 
 namespace google::protobuf {
 class Message;
@@ -19,9 +22,20 @@ struct handler_traits {
   std::string_view type; // of its message; has static storage
   result returns = result::value;
   bool interleaves = false;
-  /// Runs the handler for a timer, and drops its reply. Null: it cannot.
-  void (*run)(partition& self, const std::string& key,
-              const google::protobuf::Message& message) = nullptr;
+  /// The class of its message. Null unless that is in the region's `api`.
+  const std::type_info* api_type = nullptr;
+  /// Null for a subscription. If the message is the current routed one, the
+  /// function may respond by itself, and then returns `caf::delegated`.
+  caf::result<caf::message> (*run)(partition& self, const std::string& key,
+                                   const google::protobuf::Message& message,
+                                   bool is_routed) = nullptr;
+  /// The same for the current routed message, which is still encoded. Returns
+  /// `caf::skip` if it is malformed. Null unless the handler returns a value
+  /// and is in `api`.
+  caf::result<caf::message> (*run_encoded)(partition& self,
+                                           const std::string& key,
+                                           std::string_view bytes) = nullptr;
+  bool has_empty_reply = false;
 };
 
 } // namespace troupe

@@ -9,6 +9,7 @@
 #include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <troupe/actors/partition/declared_behavior.hpp>
 #include <troupe/actors/partition/handler_watch.hpp>
 #include <troupe/actors/partition/message_runner.hpp>
 #include <troupe/actors/plane/endpoint/voucher.hpp>
@@ -54,8 +55,10 @@ public:
 
   using default_invoke_result_visitor::operator();
   void operator()(caf::message& result) override {
-    if (!partition_runtime::of(actor_).responses.try_return(request_, result))
-      default_invoke_result_visitor::operator()(result);
+    if (partition_runtime::of(actor_).responses.try_return(request_, result))
+      return;
+    message_runner::track_current();
+    default_invoke_result_visitor::operator()(result);
   }
 
 private:
@@ -92,6 +95,8 @@ mailbox_adapter::enqueue_routed(caf::mailbox_element_ptr element,
   if (result != inbox_result::unblocked_reader)
     return;
   caf::intrusive_ptr_add_ref(actor_.ctrl());
+  if (!actor_.bhvr_stack_.empty()) // no other thread runs the actor now
+    prefetch(&actor_.bhvr_stack_.back());
   context = partition_runtime::of(actor_).threads_or(context);
   if (actor_.getf(partition::is_detached_flag))
     actor_.private_thread_->resume();
@@ -246,13 +251,33 @@ mailbox_adapter::sort_skipped(const caf::mailbox_element& x,
     skipped().awaits(actor_.awaited_responses_.front().first);
 }
 
+TROUPE_IN_PLACE bool mailbox_adapter::has_plain_behavior() const {
+  return !actor_.bhvr_stack_.empty() && !is_awaiting()
+         && !actor_.getf(partition::has_timeout_flag);
+}
+
+TROUPE_IN_PLACE const handler_traits*
+mailbox_adapter::encoded_handler(std::string_view type) const {
+  const auto* declared = has_plain_behavior() ? exactly<declared_behavior>(
+                             *actor_.bhvr_stack_.back().as_behavior_impl())
+                                              : nullptr;
+  return declared ? declared->find_encoded(type) : nullptr;
+}
+
+void mailbox_adapter::return_result(caf::mailbox_element& x,
+                                    caf::result<caf::message>& result) {
+  result_visitor{actor_, x}.visit(result);
+}
+
 TROUPE_IN_PLACE caf::invoke_message_result
 mailbox_adapter::dispatch_routed(caf::mailbox_element& x) {
-  if (actor_.bhvr_stack_.empty() || is_awaiting()
-      || actor_.getf(partition::has_timeout_flag))
+  if (!has_plain_behavior())
     return dispatch(x);
   result_visitor visitor{actor_, x};
-  switch (actor_.bhvr_stack_.back()(visitor, x.content())) {
+  auto& behavior = actor_.bhvr_stack_.back();
+  auto* declared = exactly<declared_behavior>(*behavior.as_behavior_impl());
+  switch (declared ? declared->invoke(visitor, x.content(), true)
+                   : behavior(visitor, x.content())) {
   case caf::match_case::no_match:
     return dispatch(x); // to the default handler
   case caf::match_case::skip:

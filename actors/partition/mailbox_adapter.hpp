@@ -76,6 +76,11 @@ public:
   const handler_traits* traits_of(std::string_view type) const;
   /// A shortcut to the behavior, for messages that CAF does not interpret.
   caf::invoke_message_result dispatch_routed(caf::mailbox_element& x);
+  /// Null unless that shortcut leads to a handler with a `run_encoded`.
+  const handler_traits* encoded_handler(std::string_view type) const;
+  /// Responds to `x` with what such a handler has returned.
+  void return_result(caf::mailbox_element& x,
+                     caf::result<caf::message>& result);
   /// For the runtime, which keeps no promise beyond the actor's end.
   caf::response_promise make_promise() {
     return actor_.partition::super::make_response_promise();
@@ -140,6 +145,7 @@ private:
   };
 
   bool sorts_skipped() const { return parts_ && parts_->skipped; }
+  bool has_plain_behavior() const;
   skipped_mail& skipped();
   caf::invoke_message_result complete_ask(caf::mailbox_element& response);
   rare_parts& parts();

@@ -12,6 +12,7 @@
 #include <troupe/actors/partition/registrations.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
 #include <troupe/actors/plane/endpoint/ask_sink.hpp>
@@ -38,16 +39,23 @@ std::string describe_message(caf::actor_system& system,
 }
 
 // Runs in a signal handler, so it builds no strings.
-void describe_call(caf::mailbox_element& x, user_call& call) {
-  auto& content = x.content();
-  std::size_t index = 0;
+void describe_call(caf::mailbox_element& x, bool is_routed, user_call& call) {
   call.activity = x.mid.is_response() ? "the response handler" : "the handler";
-  if (content.size() > 1 && content.match_element<std::string>(0))
-    call.key = content.get_as<std::string>(index++);
+  call.is_blockable = is_routed;
   if (auto* extra = extra_of(x); extra && extra->place) {
     call.stream = extra->place->stream;
     call.number = extra->place->number;
   }
+  if (auto* wire = is_routed ? exactly<wire_element>(x) : nullptr)
+    if (auto typed = single_protobuf::in(wire->payload())) {
+      call.key = wire->key();
+      call.type = typed->type;
+      return;
+    }
+  auto& content = x.content();
+  std::size_t index = 0;
+  if (content.size() > 1 && content.match_element<std::string>(0))
+    call.key = content.get_as<std::string>(index++);
   if (content.empty())
     return;
   if (auto [number, type] = content.type(index); number != 0)
@@ -170,8 +178,7 @@ TROUPE_IN_PLACE auto message_runner::run(boot_time task_time) -> result {
   request_scope scope;
   scope_ = &scope;
   user_code running{[this, is_routed](user_call& call) {
-    describe_call(message_, call);
-    call.is_blockable = is_routed;
+    describe_call(message_, is_routed, call);
   }};
   auto key = is_routed ? key_of(message_) : std::string_view{};
   handled_key.set(key);
@@ -184,8 +191,8 @@ TROUPE_IN_PLACE auto message_runner::run(boot_time task_time) -> result {
   return is_routed ? run_routed() : run_direct();
 }
 
-void message_runner::refuse(caf::error why) {
-  refusal_ = std::move(why);
+void message_runner::refuse(const caf::error& why) {
+  refusal_ = &why;
   run();
 }
 
@@ -361,11 +368,9 @@ caf::strong_actor_ptr message_runner::end_registration() {
 
 TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   auto& plane = self_.plane();
-  auto& open = self_.responses.open;
   plane.stopwatches().stop(stopwatch_id(message_));
   id_ = message_.mid = mailbox_adapter::unmarked(message_.mid);
   caller_ = message_.sender.get();
-  auto origin = remote_sender::origin_of(message_.sender);
   auto* extra = extra_of(message_);
   auto credit = credit_of(message_, extra);
   scope_->credit = &credit;
@@ -377,11 +382,10 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
     if (extra->chain) [[unlikely]]
       scope_->request.chain = extra->chain;
   }
-  bool has_acted = extra && extra->acted;
-  bool had_stages = !message_.stages.empty();
-  if (id_.is_request())
-    open.begin(message_.sender, id_, second_for_stop(self_, extra));
-  push_stages(has_acted);
+  origin_ = remote_sender::origin_of(message_.sender).node;
+  find_encoded_handler(extra);
+  if (!try_untracked())
+    track();
   self_.actor().current_mailbox_element(&message_);
   auto forget_place = caf::detail::make_scope_guard([&] {
     if (auto* feeds = self_.feeds())
@@ -389,14 +393,15 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   });
 
   auto outcome = result::consumed;
-  bool begins = !(extra || refusal_) || !is_refused(extra);
+  begins_ = !(extra || refusal_) || !is_refused(extra);
   try {
-    if (begins)
+    if (begins_)
       outcome = extra && extra->limit && extra->limit.is_delayed(now_)
                     ? run_timed(*extra)
                 : extra && extra->trace ? run_traced(*extra)
                                         : run_handler(extra);
   } catch (...) {
+    track_current();
     if (self_.roll_back(caller_, id_) || self_.policy_ends_actor()) {
       plane.counters().processed.add(1);
       count_done(credit);
@@ -404,9 +409,64 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
         self_.responses.mark_broken(caller_, id_);
       throw;
     }
-    respond_to_exception(has_acted);
+    respond_to_exception(extra && extra->acted);
   }
+  if (is_tracked_ && end_tracked(outcome) == result::skipped)
+    return result::skipped;
+  if (begins_)
+    plane.counters().processed.add(1);
+  count_done(credit);
+  return result::consumed;
+}
 
+TROUPE_IN_PLACE void
+message_runner::find_encoded_handler(const message_extra* extra) {
+  auto* wire = exactly<wire_element>(message_);
+  if (!wire || extra->place || !message_.stages.empty() || self_.commands())
+    return;
+  if (auto typed = single_protobuf::in(wire->payload())) {
+    encoded_handler_ = self_.mailbox.encoded_handler(typed->type);
+    encoded_ = typed->bytes;
+  }
+}
+
+// A promise that is taken through a base class of `partition` is not tracked,
+// so nobody may be able to get its result. [INV-GATE-1]
+TROUPE_IN_PLACE bool message_runner::try_untracked() {
+  if (!encoded_handler_)
+    return false;
+  if (id_.is_request()) {
+    if (!caller_ || encoded_handler_->has_empty_reply)
+      return false;
+    message_.mid.mark_as_answered(); // such a promise is empty
+  } else if (caller_) {
+    const auto* remote = remote_sender::of(message_.sender);
+    if (!remote || remote->sender() != 0)
+      return false;
+  }
+  scope_->untracked = this;
+  return true;
+}
+
+void message_runner::track_current() {
+  if (auto* scope = request_scope::current(); scope && scope->untracked)
+    scope->untracked->track();
+}
+
+void message_runner::track() {
+  auto* extra = extra_of(message_);
+  scope_->untracked = nullptr;
+  is_tracked_ = true;
+  had_stages_ = !message_.stages.empty();
+  message_.mid = id_;
+  if (id_.is_request())
+    self_.responses.open.begin(message_.sender, id_,
+                               second_for_stop(self_, extra));
+  push_stages(extra && extra->acted);
+}
+
+auto message_runner::end_tracked(result outcome) -> result {
+  auto& open = self_.responses.open;
   if (!id_.is_request() && has_promise())
     ++self_.lent;
   else if (!id_.is_request())
@@ -422,18 +482,28 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
   if (id_.is_request() && !has_promise() && !message_.mid.is_answered())
     respond(make_error(errc::handler_failed, "the handler returned neither a "
                                              "response nor a promise"));
-  if (begins)
-    plane.counters().processed.add(1);
   if (id_.is_request())
-    open.returned(caller_, id_, [&] {
-      return self_.responses.path_of(origin.node, message_);
-    });
-  count_done(credit);
-  if (had_stages || has_promise())
+    open.returned(caller_, id_,
+                  [&] { return self_.responses.path_of(origin_, message_); });
+  if (had_stages_ || has_promise())
     keep_spare(message_.stages);
   else
     message_.stages.swap(spare_stages()); // for the next message
   return result::consumed;
+}
+
+TROUPE_IN_PLACE void message_runner::run_encoded() {
+  if (self_.plane().blocklist().blocks_current()) [[unlikely]]
+    return refuse_blocked();
+  auto& wire = static_cast<wire_element&>(message_);
+  auto returned = encoded_handler_->run_encoded(
+      self_.actor(), std::string{wire.key()}, encoded_);
+  if (returned.flag == caf::rt_skip) [[unlikely]] {
+    begins_ = false;
+    refuse_now(*wire.read());
+  } else if (returned.flag != caf::rt_delegated) {
+    self_.mailbox.return_result(message_, returned);
+  }
 }
 
 TROUPE_IN_PLACE auto message_runner::run_handler(const message_extra* extra)
@@ -443,8 +513,11 @@ TROUPE_IN_PLACE auto message_runner::run_handler(const message_extra* extra)
   auto* commands = self_.commands();
   if (auto* journal = self_.journal())
     prefetch(journal->events.bytes().data(), 128);
-  if (!(extra && extra->place && is_refused_by_position(*extra->place))
-      && !answers_itself() && (!commands || commands->begin(message_, request)))
+  if (encoded_handler_) [[likely]]
+    run_encoded();
+  else if (!(extra && extra->place && is_refused_by_position(*extra->place))
+           && !answers_itself()
+           && (!commands || commands->begin(message_, request)))
     outcome = self_.mailbox.dispatch_routed(message_);
   // The events of a skipped message must not mark it as processed.
   bool is_skipped = outcome == result::skipped && !has_promise();
@@ -529,22 +602,24 @@ TROUPE_IN_PLACE errc message_runner::check_deadline(const time_limit& limit) {
 
 // Deadlines, cancellation and decoding are checked when the message is due.
 TROUPE_IN_PLACE bool message_runner::is_refused(const message_extra* extra) {
-  auto& plane = self_.plane();
-  auto* wire = exactly<wire_element>(message_);
-  auto error = std::move(refusal_);
-  auto late =
-      !error && extra->limit ? check_deadline(extra->limit) : errc::none;
-  if (late != errc::none)
-    error = make_error(late, std::string{why_too_late(late)});
-  else if (auto* malformed = wire && !error ? wire->read() : nullptr)
-    error = *malformed;
-  if (!error) [[likely]]
+  auto* wire = encoded_handler_ ? nullptr : exactly<wire_element>(message_);
+  if (refusal_)
+    refuse_now(*refusal_);
+  else if (auto late = extra->limit ? check_deadline(extra->limit) : errc::none;
+           late != errc::none)
+    refuse_now(make_error(late, std::string{why_too_late(late)}));
+  else if (auto* malformed = wire ? wire->read() : nullptr)
+    refuse_now(*malformed);
+  else
     return false;
-  respond(error);
-  plane.counters().unbegun.add(1);
-  plane.refusals().dropped(self_.region().name, self_.key().partition, message_,
-                           code_of(error));
   return true;
+}
+
+[[gnu::cold]] void message_runner::refuse_now(const caf::error& why) {
+  respond(caf::error{why});
+  self_.plane().counters().unbegun.add(1);
+  self_.plane().refusals().dropped(self_.region().name, self_.key().partition,
+                                   message_, code_of(why));
 }
 
 bool message_runner::is_refused_by_position(const stream_place& place) {

@@ -34,7 +34,8 @@ void deliver_unmatched(partition_runtime& self,
   auto key = last > 0 ? content.get_as<std::string>(0) : "";
   auto type = type_name_of(self.plane().system(), content, last);
   if (auto* handler = self.mailbox.traits_of(type); handler && handler->run)
-    handler->run(self.actor(), self.turn_key(key), *as_protobuf(content, last));
+    handler->run(self.actor(), self.turn_key(key), *as_protobuf(content, last),
+                 false);
   else
     self.plane().refusals().drop_unaccepted(
         {self.region().name, self.key().partition, key.substr(0, key_shown_max),
@@ -284,6 +285,10 @@ void partition::demonitor(const caf::actor_addr& whom) {
     registered->monitors.remove(whom);
   else
     super::demonitor(whom);
+}
+
+void partition::prepare_promise() {
+  message_runner::track_current();
 }
 
 // Otherwise a promise in a member would keep the ended actor, its state and the

@@ -200,6 +200,7 @@ public:
   template <caf::message_priority P = caf::message_priority::normal,
             class Dest = caf::actor, class... Ts>
   auto delegate(const Dest& to, Ts&&... xs) {
+    prepare_promise();
     return super::delegate<P>(after_commit(to), std::forward<Ts>(xs)...);
   }
   template <class Dest>
@@ -244,6 +245,7 @@ public:
   template <class... Ts>
   typename caf::detail::make_response_promise_helper<Ts...>::type
   make_response_promise() {
+    prepare_promise();
     auto* message = current_mailbox_element();
     if (!message || message->mid.is_answered())
       return {};
@@ -251,6 +253,11 @@ public:
   }
   caf::response_promise make_response_promise() {
     return make_response_promise<caf::response_promise>();
+  }
+  template <class... Ts>
+  auto response(Ts&&... xs) {
+    prepare_promise();
+    return super::response(std::forward<Ts>(xs)...);
   }
 
   // -- as in CAF, but these stay set if they throw ----------------------------
@@ -325,6 +332,7 @@ private:
               caf::mailbox_element_ptr message);
   void add_monitor(const caf::strong_actor_ptr& whom,
                    caf::message_priority priority);
+  static void prepare_promise();
   caf::strong_actor_ptr detach_promise();
 
   virtual std::span<const handler_traits> declared_handlers() const {

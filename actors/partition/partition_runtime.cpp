@@ -243,6 +243,13 @@ void partition_runtime::deliver_local(caf::mailbox_element_ptr element,
   mailbox.enqueue_routed(std::move(element), context);
 }
 
+void partition_runtime::deliver_remote(caf::mailbox_element_ptr element,
+                                       caf::execution_unit* context) {
+  plane().counters().mailbox_payload.add(
+      static_cast<wire_element&>(*element).size());
+  mailbox.enqueue_routed(std::move(element), context);
+}
+
 // A constructor is no handler either.
 void partition_runtime::submit(subscription_request&& request) {
   request.actor = nullptr; // the mailbox must not keep its own actor alive

@@ -162,6 +162,8 @@ public:
   void deliver(envelope&& message, caf::execution_unit* context) override;
   void deliver_local(caf::mailbox_element_ptr element, std::size_t payload,
                      caf::execution_unit* context) override;
+  void deliver_remote(caf::mailbox_element_ptr element,
+                      caf::execution_unit* context) override;
   void deliver(const fence& request) override {
     mailbox.post({partition_control::kind::fence, {}, request});
   }

@@ -5,6 +5,7 @@
 
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/payload/payload.hpp>
+#include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
 #include <troupe/actors/plane/endpoint/voucher.hpp>
 #include <troupe/actors/plane/message/scratch_bytes.hpp>
@@ -75,58 +76,96 @@ void responder::respond(caf::mailbox_element_ptr response, bool has_acted,
   send(std::move(response), has_lease, context);
 }
 
-// The request's stages stay in place, for the next message.
+// At most its own two stages wait for the response. They stay in place, for the
+// next message.
+TROUPE_IN_PLACE bool
+responder::needs_no_promise(const caf::mailbox_element& request) const {
+  return request_scope::current()->untracked
+         || (request.stages.size() == 2 && !request.mid.is_answered()
+             && !self_.place()
+             && (request.sender || !request.mid.is_request()));
+}
+
+// False: the request has been answered already.
+TROUPE_IN_PLACE bool responder::close_returned(caf::mailbox_element& request) {
+  if (std::exchange(request_scope::current()->untracked, nullptr))
+    return true;
+  voucher::close(request.stages.front());
+  auto id = request.mid;
+  request.mid.mark_as_answered();
+  return close(request.sender.get(), id).found;
+}
+
 bool responder::try_return(caf::mailbox_element& request,
                            caf::message& result) {
-  auto id = request.mid;
-  if (request.stages.size() != 2 || id.is_answered() || self_.place())
+  auto id = mailbox_adapter::unmarked(request.mid);
+  if (!needs_no_promise(request))
     return false;
   if (!id.is_request())
     return true;
-  if (!request.sender)
-    return false;
-  voucher::close(request.stages.front());
-  request.mid.mark_as_answered();
   if (auto error = check_travel(result))
     result = caf::make_message(std::move(error));
   if (auto* commands = self_.commands())
     commands->replied(request.sender.get(), id, result);
-  if (!close(request.sender.get(), id).found)
+  if (!close_returned(request))
     return true;
-  auto* remote = remote_sender::of(request.sender);
-  auto make_element = [&] {
-    return caf::make_mailbox_element(std::move(request.sender), id, {},
-                                     std::move(result));
-  };
+  if (remote_sender::of(request.sender))
+    if (scratch_bytes<replication::held_bytes> encoded; !encode_payload(
+            self_.actor().home_system(), result, 0, encoded.bytes)) {
+      release(request.sender, id, encoded.bytes);
+      return true;
+    }
+  auto response = caf::make_mailbox_element(std::move(request.sender), id, {},
+                                            std::move(result));
   bool has_lease = self_.life.may_send();
-  if (has_lease && self_.buffers_output()) {
-    scratch_bytes<replication::held_bytes> encoded;
-    if (remote
-        && !encode_payload(self_.actor().home_system(), result, 0,
-                           encoded.bytes))
-      self_.buffer(replication::held_bytes{std::move(request.sender), id,
-                                           encoded.bytes});
-    else
-      self_.buffer(replication::held_answer{make_element()});
-  } else if (has_lease && remote) {
-    self_.plane().counters().answered.add(1);
-    remote->answer(id, self_.epoch(), result, self_.region().name);
-  } else {
-    send(make_element(), has_lease, self_.actor().context());
-  }
+  if (has_lease && self_.buffers_output())
+    self_.buffer(replication::held_answer{std::move(response)});
+  else
+    send(std::move(response), has_lease, self_.actor().context());
   return true;
 }
 
-void responder::send(const replication::held_bytes& response, bool has_lease) {
+TROUPE_IN_PLACE bool
+responder::try_return(caf::mailbox_element& request, std::string_view type,
+                      const google::protobuf::Message& result) {
+  constexpr auto bytes_max = travel_check::shallow_bytes;
+  auto id = mailbox_adapter::unmarked(request.mid);
+  if (!needs_no_promise(request))
+    return false;
+  if (!id.is_request())
+    return true;
+  if (self_.commands() || !remote_sender::of(request.sender))
+    return false;
+  auto bytes = result.ByteSizeLong();
+  if (bytes >= bytes_max || !self_.plane().travel().fits(bytes_max))
+    return false;
+  protobuf_prefix<bytes_max> payload{type, bytes};
+  (void)result.SerializeWithCachedSizesToArray(payload.end());
+  if (close_returned(request))
+    release(request.sender, id, payload.view(bytes));
+  return true;
+}
+
+TROUPE_IN_PLACE void responder::release(const caf::strong_actor_ptr& caller,
+                                        caf::message_id request,
+                                        std::string_view payload) {
+  bool has_lease = self_.life.may_send();
+  if (has_lease && self_.buffers_output())
+    self_.buffer(replication::held_bytes{caller, request, payload});
+  else
+    send(caller, request, payload, has_lease);
+}
+
+void responder::send(const caf::strong_actor_ptr& caller,
+                     caf::message_id request, std::string_view payload,
+                     bool has_lease) {
   if (!has_lease)
-    return send(caf::make_mailbox_element(response.to, response.asked, {},
-                                          caf::message{}),
+    return send(caf::make_mailbox_element(caller, request, {}, caf::message{}),
                 false, nullptr);
   self_.plane().counters().answered.add(1);
   self_.plane().addresses().replies().send_response(
-      *remote_sender::of(response.to),
-      response.asked.request_id().integer_value(), self_.epoch(),
-      response.payload(), self_.region().name);
+      *remote_sender::of(caller), request.request_id().integer_value(),
+      self_.epoch(), payload, self_.region().name);
 }
 
 void responder::send(caf::mailbox_element_ptr response, bool has_lease,

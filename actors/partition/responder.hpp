@@ -1,6 +1,9 @@
 #pragma once
 
+#include <string_view>
+
 #include <caf/mailbox_element.hpp>
+#include <google/protobuf/message.h>
 
 #include <troupe/actors/plane/endpoint/ledger.hpp>
 #include <troupe/actors/plane/message/held_output.hpp>
@@ -32,10 +35,15 @@ public:
 
   /// Responds with a handler's result. False: this needs a promise.
   bool try_return(caf::mailbox_element& request, caf::message& result);
+  /// The same without a `caf::message`, for a small reply to another node.
+  bool try_return(caf::mailbox_element& request, std::string_view type,
+                  const google::protobuf::Message& result);
   /// Without the lease, the caller gets `outcome_unknown` instead.
   void send(caf::mailbox_element_ptr response, bool has_lease,
             caf::execution_unit* context);
-  void send(const replication::held_bytes& response, bool has_lease);
+  void send(const replication::held_bytes& response, bool has_lease) {
+    send(response.to, response.asked, response.payload(), has_lease);
+  }
   /// The nodes that a message has visited, ending with this node.
   node_path path_of(node_id origin, caf::mailbox_element& message) const;
 
@@ -50,6 +58,12 @@ public:
   void fail_all(const caf::error& error);
 
 private:
+  bool needs_no_promise(const caf::mailbox_element& request) const;
+  bool close_returned(caf::mailbox_element& request);
+  void release(const caf::strong_actor_ptr& caller, caf::message_id request,
+               std::string_view payload);
+  void send(const caf::strong_actor_ptr& caller, caf::message_id request,
+            std::string_view payload, bool has_lease);
   caf::error check_travel(const caf::type_erased_tuple& response);
   ledger::ended close(caller_id caller, caf::message_id request);
   ledger::ended close_unanswered(caller_id caller, caf::message_id request,

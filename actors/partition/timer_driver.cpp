@@ -254,7 +254,7 @@ void timer_driver::run(ticket which, const handler_traits& handler) {
     request.is_caused = true;
     try {
       handler.run(self_.actor(), content.get_as<std::string>(0),
-                  *as_protobuf(content, 1));
+                  *as_protobuf(content, 1), false);
     } catch (...) {
       handler_ended(which, outcome::exception);
       throw;

@@ -12,6 +12,7 @@
 #include <troupe/actors/payload/format.hpp>
 #include <troupe/actors/payload/handle_codec.hpp>
 #include <troupe/actors/payload/reader.hpp>
+#include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/payload/spare_messages.hpp>
 #include <troupe/actors/payload/values.hpp>
 #include <troupe/actors/protobuf/protobuf_parse.hpp>
@@ -36,6 +37,22 @@ public:
     if (!bytes_.empty())
       return malformed(std::to_string(bytes_.size())
                        + " unexpected trailing bytes");
+    return std::nullopt;
+  }
+
+  static maybe_error protobuf(std::string_view name, std::string_view raw,
+                              payload_values& to) {
+    auto msg = take_message(name);
+    if (!msg)
+      return payload_error{
+          kind::unknown_type,
+          "no protobuf type " + std::string{name}
+              + " is linked into the program of the node that received it"};
+    if (!parse_protobuf(raw, *msg))
+      return malformed("the bytes are not a valid " + std::string{name}
+                       + " of at most " + std::to_string(protobuf_depth_max)
+                       + " levels");
+    to.append(payload_value{std::move(msg)});
     return std::nullopt;
   }
 
@@ -107,18 +124,7 @@ private:
       return err;
     if (!take_text(bytes_, raw))
       return malformed("a protobuf message is truncated");
-    auto msg = take_message(name);
-    if (!msg)
-      return payload_error{
-          kind::unknown_type,
-          "no protobuf type " + std::string{name}
-              + " is linked into the program of the node that received it"};
-    if (!parse_protobuf(raw, *msg))
-      return malformed("the bytes are not a valid " + std::string{name}
-                       + " of at most " + std::to_string(protobuf_depth_max)
-                       + " levels");
-    to.append(payload_value{std::move(msg)});
-    return std::nullopt;
+    return protobuf(name, raw, to);
   }
 
   maybe_error builtin(payload_values& to) {
@@ -233,6 +239,8 @@ std::optional<payload_error> decode_payload(caf::actor_system& sys,
                                             std::string_view bytes,
                                             payload_values& to) {
   try {
+    if (auto usual = single_protobuf::in(bytes))
+      return decoder::protobuf(usual->type, usual->bytes, to);
     return decoder{sys, bytes}.all(to);
   } catch (const std::bad_alloc&) {
     return payload_error{kind::too_large, "no memory for this payload"};

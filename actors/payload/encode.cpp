@@ -241,11 +241,6 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
   return err;
 }
 
-void encode_payload(std::string_view type, std::string_view bytes,
-                    std::string& out) {
-  encode_payload({{type, bytes}}, out);
-}
-
 void encode_payload(
     std::initializer_list<std::pair<std::string_view, std::string_view>> all,
     std::string& out) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 namespace troupe {
@@ -16,5 +17,6 @@ enum class element_kind : std::uint8_t {
 
 /// How deep messages may hold messages.
 constexpr int nesting_max = 8;
+constexpr std::size_t payload_name_bytes_max = 512;
 
 } // namespace troupe

@@ -9,6 +9,7 @@
 #include <caf/message.hpp>
 
 #include <troupe/actors/payload/error.hpp>
+#include <troupe/actors/payload/format.hpp>
 #include <troupe/actors/payload/values.hpp>
 
 /// The bytes of a message's payload, as they travel between nodes.
@@ -38,7 +39,6 @@ namespace troupe {
 class handle_codec;
 
 constexpr std::size_t payload_elements_max = 64;
-constexpr std::size_t payload_name_bytes_max = 512;
 
 /// Appends the elements of `xs` from position `first` on (1 skips the key).
 /// After an error `out` is as it was.
@@ -47,11 +47,8 @@ std::optional<payload_error> encode_payload(caf::actor_system& sys,
                                             std::size_t first, std::string& out,
                                             handle_codec* handles = nullptr);
 
-/// Appends the payload of one protobuf message that is encoded already.
-void encode_payload(std::string_view type, std::string_view bytes,
-                    std::string& out);
-
-/// The same for several, each with its type and its bytes.
+/// Appends the payload of protobuf messages that are encoded already, each with
+/// its type and its bytes.
 void encode_payload(
     std::initializer_list<std::pair<std::string_view, std::string_view>> all,
     std::string& out);

@@ -54,6 +54,7 @@ void data_plane::tick() {
   clock().tick(time);
   flow().tick(time);
   slots_.tick(time);
+  streams_.fail_lost_tickets();
   peers_.tick(time);
 }
 
@@ -108,10 +109,14 @@ void data_plane::route_changed(partition_key key, const route& to) {
 void data_plane::receive(node_id from, incarnation started, frame_kind kind,
                          std::string_view frame, caf::execution_unit* ctx) {
   switch (kind) {
+  case frame_kind::messages:
+    return receiver_.on_messages({from, started}, frame, ctx);
+  case frame_kind::answers:
+    return streams_.on_answers(from, frame, ctx);
   case frame_kind::message:
-    return receiver_.on_message(from, started, frame, ctx);
+    return receiver_.on_message({from, started}, frame, ctx);
   case frame_kind::answer:
-    return streams_.on_response(from, frame, ctx);
+    return streams_.on_answer(from, frame, ctx);
   case frame_kind::give_back:
     return streams_.on_give_back(from, frame);
   case frame_kind::fence:

@@ -129,8 +129,8 @@ private:
   peer_clocks peers_{*this};
   address_book addresses_{slots_};
   travel_check travel_{*this, addresses_.handles()};
-  message_sender sender_{slots_, travel_};
   remote_streams streams_{slots_, addresses_, peers_};
+  message_sender sender_{slots_, streams_, travel_};
   message_receiver receiver_{slots_, addresses_, peers_};
   outlet_table outlets_;
   message_blocklist blocklist_;

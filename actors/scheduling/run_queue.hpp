@@ -23,7 +23,7 @@ namespace troupe {
 /// It runs next. Nearly all jobs are actors, which lie around this part of
 /// them.
 inline void warm_job(const caf::resumable* job) {
-  constexpr std::uintptr_t before = 224, behind = 992;
+  constexpr std::uintptr_t before = 224, behind = 1088;
   prefetch(reinterpret_cast<const void*>(reinterpret_cast<std::uintptr_t>(job)
                                          - before),
            before + behind);

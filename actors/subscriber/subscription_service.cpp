@@ -41,7 +41,7 @@ private:
 };
 
 subscription_service::subscription_service(data_plane& plane)
-    : plane_(plane), watches_(plane, poster()), requester_(plane) {
+    : plane_(plane), watches_(plane, poster()), requests_(plane) {
   context_->renew = [this, post = poster()](subscriber_ptr one) {
     post([this, one = std::move(one)] {
       if (one->has_ended())
@@ -58,7 +58,7 @@ subscription_service::subscription_service(data_plane& plane)
 actor_watches::poster subscription_service::poster() {
   return [this, lifetime = plane_.lifetime()](std::function<void()> task) {
     if (rundown::use node{*lifetime})
-      requester_.loop().post([this, task = std::move(task)] {
+      requests_.loop().post([this, task = std::move(task)] {
         task();
         schedule();
       });
@@ -79,14 +79,14 @@ void subscription_service::submit(subscription_request&& request) {
 
 void subscription_service::perform(hub_request&& request,
                                    calls::completion done) {
-  requester_.loop().post(
+  requests_.loop().post(
       [this, request = std::move(request), done = std::move(done)]() mutable {
-        requester_.send(std::move(request), std::move(done));
+        send_to_table(requests_, std::move(request), std::move(done));
       });
 }
 
 void subscription_service::perform(subscription_request&& request) {
-  requester_.loop().post([this, request = std::move(request)]() mutable {
+  requests_.loop().post([this, request = std::move(request)]() mutable {
     early_.push_back(std::move(request));
     if (early_.size() == 1)
       run_all();
@@ -96,8 +96,8 @@ void subscription_service::perform(subscription_request&& request) {
 // The plane's configuration may be read only once the node has started.
 void subscription_service::run_all() {
   if (!plane_.is_attached() && !is_stopped_)
-    return requester_.loop().after(std::chrono::milliseconds{20},
-                                   [this] { run_all(); });
+    return requests_.loop().after(std::chrono::milliseconds{20},
+                                  [this] { run_all(); });
   for (auto& request : std::exchange(early_, {}))
     run(request);
   schedule();
@@ -189,18 +189,18 @@ void subscription_service::count(const region_plane& region,
                                  std::optional<std::string> key,
                                  count_callback done) {
   poster()([this, &region, key = std::move(key), done = std::move(done)] {
-    requester_.count(region, key, done);
+    count_in_tables(requests_, region, key, done);
   });
 }
 
 void subscription_service::stop() {
-  requester_.loop().post([this] {
+  requests_.loop().post([this] {
     is_stopped_ = true;
     run_all();
     tick();
     watches_.end_all(node_is_stopping());
   });
-  requester_.stop();
+  requests_.stop();
 }
 
 // -- hub_environment ----------------------------------------------------------
@@ -223,7 +223,7 @@ void subscription_service::deliver(
   auto kind = items.front()->kind();
   made->is_last = kind == proto::TopicItem::END;
   batch_ptr next = std::move(made);
-  auto* unit = requester_.loop().context();
+  auto* unit = requests_.loop().context();
   for (auto* one : to) {
     auto& target = static_cast<subscriber&>(*one);
     target.push(next, unit);
@@ -259,13 +259,13 @@ void subscription_service::schedule() {
   if (is_stopped_ || hub_.is_idle())
     return;
   if (hub_.has_requests() && !std::exchange(has_flush_, true))
-    requester_.loop().post([this] { flush(); });
+    requests_.loop().post([this] { flush(); });
   auto now = plane_.now();
   auto due = std::min(now + tick_period, hub_.next_retry());
   if (due >= next_tick_)
     return;
   next_tick_ = due;
-  requester_.loop().after(std::max(due - now, boot_time{}), [this, due] {
+  requests_.loop().after(std::max(due - now, boot_time{}), [this, due] {
     if (next_tick_ == due)
       tick();
   });
@@ -279,7 +279,7 @@ void subscription_service::flush() {
       hub_.finished(plane_.now(), to, id, result.code, result.bytes);
       schedule();
     };
-    requester_.send(std::move(request), std::move(done));
+    send_to_table(requests_, std::move(request), std::move(done));
   }
 }
 

@@ -9,7 +9,7 @@
 #include <troupe/actors/plane/endpoint/subscription_port.hpp>
 #include <troupe/actors/subscriber/actor_watches.hpp>
 #include <troupe/actors/subscriber/subscriber.hpp>
-#include <troupe/actors/subscriber/table_requester.hpp>
+#include <troupe/actors/subscriber/table_requests.hpp>
 #include <troupe/cluster/topic/topic_hub.hpp>
 
 namespace troupe::topics {
@@ -68,7 +68,7 @@ private:
   boot_time next_tick_ = boot_time::max();
   bool has_flush_ = false;
   bool is_stopped_ = false;
-  table_requester requester_; // last, so that its loop ends first
+  open_requests requests_; // last, so that its loop ends first
 };
 
 } // namespace troupe::topics

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <troupe/cluster/assert.hpp>
+#include <troupe/cluster/prefetch.hpp>
 
 namespace troupe {
 
@@ -20,12 +21,18 @@ template <class T>
 class ticket_table {
 public:
   using ticket = std::uint64_t;
-  static constexpr unsigned ticket_bits = 59;
+  static constexpr unsigned ticket_bits = 58;
 
   std::size_t size() const { return places_.size() - free_.size(); }
   bool empty() const { return size() == 0; }
 
   ticket add(T value) {
+    auto [name, room] = add();
+    room = std::move(value);
+    return name;
+  }
+  /// The same for a value that the caller then fills in.
+  std::pair<ticket, T&> add() {
     if (free_.empty()) {
       TROUPE_ASSERT(places_.size() <= place_mask, "too many open requests");
       free_.push_back(static_cast<std::uint32_t>(places_.size()));
@@ -35,22 +42,32 @@ public:
     free_.pop_back();
     generation_ = generation_ == generation_max ? 1 : generation_ + 1;
     auto& at = places_[index];
-    at.value = std::move(value);
-    return at.name = generation_ << place_bits | index;
+    at.name = generation_ << place_bits | index;
+    return {at.name, at.value};
   }
 
   std::optional<T> take(ticket name) {
-    auto index = static_cast<std::uint32_t>(name & place_mask);
-    if (name == 0 || index >= places_.size() || places_[index].name != name)
+    auto* found = find(name);
+    if (!found)
       return std::nullopt;
+    std::optional<T> out{std::exchange(*found, T{})};
+    erase(name);
+    return out;
+  }
+  /// For an open request whose value holds no resources any more.
+  void erase(ticket name) {
+    auto index = static_cast<std::uint32_t>(name & place_mask);
     places_[index].name = 0;
-    std::optional<T> out{std::exchange(places_[index].value, T{})};
     free_.push_back(index);
     if (empty() && places_.size() > kept_max) {
       std::vector<place>{}.swap(places_);
       std::vector<std::uint32_t>{}.swap(free_);
     }
-    return out;
+  }
+  /// The request will be needed soon, if it is open.
+  void warm(ticket name) const {
+    if (auto index = name & place_mask; index < places_.size())
+      prefetch(&places_[index], sizeof(place));
   }
 
   /// The tickets of the selected requests, the oldest first.
@@ -70,6 +87,9 @@ public:
     return name != 0 && index < places_.size() && places_[index].name == name
                ? &places_[index].value
                : nullptr;
+  }
+  T* find(ticket name) {
+    return const_cast<T*>(std::as_const(*this).find(name));
   }
 
 private:

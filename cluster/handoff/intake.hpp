@@ -42,6 +42,8 @@ public:
 
   state current() const { return state_; }
   epoch at() const { return epoch_; }
+  /// A message with this epoch goes straight into the mailbox.
+  bool admits(epoch at) const { return state_ == state::open && at == epoch_; }
 
   /// The actor has started with this epoch.
   void open(epoch at) {
@@ -62,12 +64,12 @@ public:
 
   template <class Port>
   void arrive(Message&& msg, epoch at, Port& port) {
-    if (at != epoch_ || state_ == state::closed)
-      port.give_back(std::move(msg), at);
-    else if (state_ == state::closing)
-      parked_.emplace_back(std::move(msg));
-    else
+    if (admits(at))
       port.deliver(std::move(msg), at);
+    else if (at != epoch_ || state_ == state::closed)
+      port.give_back(std::move(msg), at);
+    else
+      parked_.emplace_back(std::move(msg));
   }
 
   template <class Port>

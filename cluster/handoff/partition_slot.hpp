@@ -59,6 +59,15 @@ public:
     run(env, [&](auto& port) { stream_.accept(std::move(msg), port); });
   }
 
+  /// As in `stream`, and only to another node.
+  template <class Env, class Send>
+  bool try_send(Env& env, Send send) {
+    auto room = [&](auto messages, auto bytes) {
+      return env.room(messages, bytes);
+    };
+    return !stream_.streams_to(env.self()) && stream_.try_send(room, send);
+  }
+
   template <class Env>
   void learn(const route& next, Env& env) {
     run(env, [&](auto& port) { stream_.learn(next, port); });

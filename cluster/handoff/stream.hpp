@@ -84,6 +84,22 @@ public:
     }
   }
 
+  /// The same for a message that the link takes at once, which then needs no
+  /// `Message`. `send(owner, epoch)` returns its bytes, or 0 if the link has
+  /// refused it. False: nothing has happened, so it must be passed to `accept`.
+  template <class Room, class Send>
+  bool try_send(Room room, Send send) {
+    if (stops_ || state_ != state::open || !room(under_way_, bytes_))
+      return false;
+    auto bytes = send(owner_, epoch_);
+    if (bytes == 0)
+      return false;
+    ++under_way_;
+    taken_ = true;
+    bytes_ += bytes;
+    return true;
+  }
+
   /// The map, or a refuser that knows a newer one, says where the partition is.
   template <class Port>
   void learn(const route& next, Port& port) {
@@ -145,7 +161,7 @@ public:
   /// The owner did not take a message that was sent at epoch `at`.
   template <class Port>
   void returned(Message&& msg, epoch at, const route& refuser, Port& port) {
-    if (at <= void_epoch_)
+    if (has_given_up(at))
       return;
     if (state_ == state::open && at < epoch_) { // the way is clear since
       send(std::move(msg), port);
@@ -260,6 +276,8 @@ public:
   }
 
   epoch at() const { return epoch_; }
+  /// Messages that return from this epoch are ignored.
+  bool has_given_up(epoch at) const { return at <= void_epoch_; }
   /// Sent on this stream, and the owner is not known to be done with them.
   std::uint64_t under_way() const { return under_way_; }
   /// The incarnation of the owner that the stream leads to; 0: not known.

@@ -35,6 +35,7 @@ public:
   /// is nothing.
   bool feed(run_queue& to, std::uint64_t& last);
 
+  bool has(frame_order order) const { return waiting_.contains(order); }
   bool empty() const { return waiting_.empty(); }
   void clear();
 

@@ -6,6 +6,7 @@
 
 #include <troupe/cluster/assert.hpp>
 #include <troupe/cluster/in_place.hpp>
+#include <troupe/cluster/little_endian.hpp>
 #include <troupe/cluster/prefetch.hpp>
 
 namespace troupe::link {
@@ -41,6 +42,7 @@ outbox::totals outbox::close() {
   cursor_run_ = cursor_offset_ = 0;
   last_ = acknowledged_ = written_ = written_ever_ = 0;
   frames_accepted_ = 0;
+  joinable_ = {};
   serial_ = 0;
   return result;
 }
@@ -75,7 +77,8 @@ std::vector<untaken_frame> outbox::untaken() const {
   return out;
 }
 
-send_result outbox::judge(frame_class how, std::size_t size) const {
+TROUPE_IN_PLACE send_result outbox::judge(frame_class how,
+                                          std::size_t size) const {
   if (!is_open())
     return send_result::unknown_peer;
   if (size > (is_users(how) ? settings_->frame_bytes_max
@@ -96,35 +99,74 @@ send_result outbox::judge(frame_class how, std::size_t size) const {
              : send_result::accepted;
 }
 
-send_result outbox::append(const outgoing_frame& x, chunk_ptr laid_out) {
-  if (auto result = judge(x.how, x.size); result != send_result::accepted) {
+send_result outbox::append(const outgoing_frame& x, chunk_ptr&& laid_out) {
+  auto result = judge(x.how, x.size);
+  if (result != send_result::accepted)
     counters_.overloaded += result == send_result::overloaded;
-    return result;
-  }
+  else if (!x.joins || !try_join(x))
+    add_frame(x, std::move(laid_out));
+  return result;
+}
+
+[[gnu::noinline]] void outbox::add_frame(const outgoing_frame& x,
+                                         chunk_ptr laid_out) {
   if (x.how == frame_class::control) {
     append_to(control_, x);
     control_bytes_ += wire_size(x.size);
     ++counters_.control_frames;
     counters_.control_bytes += x.size;
-    return send_result::accepted;
+    return;
   }
   if (x.how == frame_class::relay) {
     append_to(relay_, x);
     relay_bytes_ += wire_size(x.size);
-    return send_result::accepted;
+    return;
   }
-  if (is_large(x))
+  if (is_large(x)) {
     large_.add(x.order,
                laid_out ? std::move(laid_out) : large_frames::lay_out(x));
-  else if (!large_.add_behind(x))
+  } else if (!large_.add_behind(x)) {
     append_to(data_, x);
-  data_bytes_ += wire_size(x.size);
-  if (x.how == frame_class::reserved)
-    reserved_bytes_ += wire_size(x.size);
+    auto& tail = data_.back();
+    if (x.joins)
+      joinable_ = read_header(tail.data() + tail.size() - wire_size(x.size));
+  }
+  count_data(x, wire_size(x.size));
   ++frames_accepted_;
   ++counters_.data_frames;
+}
+
+TROUPE_IN_PLACE void outbox::count_data(const outgoing_frame& x,
+                                        std::size_t bytes) {
+  data_bytes_ += bytes;
+  if (x.how == frame_class::reserved)
+    reserved_bytes_ += bytes;
   counters_.data_bytes += x.size;
-  return send_result::accepted;
+}
+
+// A piece that was handed out must not change: the peer may have taken it. Nor
+// may a frame pass a large one of its order.
+TROUPE_IN_PLACE bool outbox::try_join(const outgoing_frame& x) {
+  constexpr std::size_t joined_bytes_max = 16 << 10;
+  auto length = joinable_.length + x.size;
+  if (joinable_.number != last_ || last_ <= written_ever_
+      || joinable_.kind != x.kind || large_.has(x.order)
+      || length > std::min(joined_bytes_max, settings_->frame_bytes_max))
+    return false;
+  auto& tail = data_.back();
+  auto& in = *tail.in;
+  if (in.capacity - tail.end < x.size || !tail.takes(x.size))
+    return false;
+  char* to = in.bytes.get() + tail.end;
+  char* header = to - joinable_.length - header_bytes;
+  joinable_.length = static_cast<std::uint16_t>(length);
+  little_endian::put(header, joinable_.length); // its first field
+  for (auto part : x.payload)
+    to = std::ranges::copy(part, to).out;
+  tail.end = in.size += x.size;
+  count_data(x, x.size);
+  prefetch(to + 192, 128); // for the next ones
+  return true;
 }
 
 TROUPE_IN_PLACE void outbox::append_to(run_queue& to, const outgoing_frame& x) {

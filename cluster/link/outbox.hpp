@@ -41,7 +41,8 @@ std::size_t room_for(frame_class how, std::size_t messages_bytes_max,
 /// In:     frames; acknowledgements; connections that come and go.
 /// Out:    batches, control lane first. After a reconnect the data lane goes on
 ///         behind what the peer has. A large frame goes piece by piece, and
-///         only what has its order waits for its end.
+///         only what has its order waits for its end. A frame that `joins` is
+///         appended to the last piece, until that is handed out.
 /// Errors: send_result for senders; false for impossible claims of the peer,
 ///         which change nothing.
 /// Threads: none of its own; the transport calls it under the link's lock.
@@ -69,7 +70,7 @@ public:
 
   /// `laid_out`: a large frame as `large_frames` wants it, which may be made
   /// without the lock; none: that is done here.
-  send_result append(const outgoing_frame& x, chunk_ptr laid_out = nullptr);
+  send_result append(const outgoing_frame& x, chunk_ptr&& laid_out = nullptr);
 
   /// A connection is up, over which the peer says that it has taken all up to
   /// `peer_received`. False: it cannot have. `sums`: batches are of blocks.
@@ -116,6 +117,9 @@ public:
 private:
   run& room(run_queue& in, std::size_t bytes);
   void append_to(run_queue& to, const outgoing_frame& x);
+  bool try_join(const outgoing_frame& x);
+  void add_frame(const outgoing_frame& x, chunk_ptr laid_out);
+  void count_data(const outgoing_frame& x, std::size_t bytes);
   bool feed() { return large_.feed(data_, last_); }
   void each_untaken(
       function_ref<void(const run&, const piece_header&, std::string_view)> f)
@@ -134,6 +138,7 @@ private:
   run_queue control_;  // not yet written
   run_queue relay_;    // the same
   large_frames large_; // not yet numbered
+  piece_header joinable_; // the last piece in `data_` that takes more
 
   std::size_t data_bytes_ = 0;     // not acknowledged, with headers
   std::size_t reserved_bytes_ = 0; // of them, at least

@@ -62,6 +62,9 @@ struct outgoing_frame {
   frame_order order; // in the control lane all have the same
   parts payload;
   std::size_t size = 0; // of the payload
+  /// The payload may arrive appended to that of the frame before it, if that
+  /// has the same kind and joins too. Only in the data lane.
+  bool joins = false;
 };
 
 enum class send_result : std::uint8_t {

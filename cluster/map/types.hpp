@@ -38,6 +38,8 @@ inline constexpr std::uint32_t map_level_defaults = 17;
 inline constexpr std::uint32_t map_level_registrations = 17;
 /// Nodes have release numbers, and regions remember losses of data.
 inline constexpr std::uint32_t map_level_releases = 17;
+/// Messages and answers travel as records, several in a frame.
+inline constexpr std::uint32_t map_level_records = 17;
 
 enum class liveness : std::uint8_t { joining = 1, up, down, left, removed };
 

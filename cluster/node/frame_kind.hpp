@@ -37,10 +37,17 @@ enum class frame_kind : std::uint8_t {
   storage_reply = 30,   // proto::StorageReply
   monitor = 31,         // proto::Monitor
   down = 32,            // proto::Monitor, then the reason as a payload
+  messages = 33,        // message_record after message_record
+  answers = 34,         // answer_record after answer_record
 };
 
 constexpr bool is_control(frame_kind kind) {
   return static_cast<std::uint8_t>(kind) < 16;
+}
+
+/// Two frames of such a kind mean the same as one with both payloads.
+constexpr bool has_records(frame_kind kind) {
+  return kind == frame_kind::messages || kind == frame_kind::answers;
 }
 
 /// Of the data lane, but for the coordinator.

@@ -150,7 +150,7 @@ public:
     if constexpr (fits) {
       refuse_undo();
       request_.done = [f = std::move(f)](const calls::outcome& result) mutable {
-        f(calls::decode_reply<T>(result));
+        calls::call_with_reply<T>(f, result);
       };
       port_->start(std::move(request_));
     }

@@ -11,6 +11,10 @@ void decode(std::string_view bytes, google::protobuf::Message& to) {
     throw std::runtime_error{"the bytes are not a valid " + type_name_of(to)};
 }
 
+bool try_decode(std::string_view bytes, google::protobuf::Message& to) {
+  return parse_protobuf(bytes, to);
+}
+
 void throw_other_type(std::string_view found, std::string_view expected) {
   throw std::runtime_error{"its type is '" + std::string{found} + "', not "
                            + std::string{expected}};

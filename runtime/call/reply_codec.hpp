@@ -13,6 +13,7 @@
 #include <google/protobuf/message.h>
 
 #include <troupe/cluster/call/call.hpp>
+#include <troupe/runtime/call/recycled.hpp>
 #include <troupe/runtime/call/reply.hpp>
 
 /// Converts outcomes to users' types.
@@ -34,6 +35,7 @@ std::string_view name_of() {
 
 /// Keeps unknown fields. Throws if the bytes are not such a message.
 void decode(std::string_view bytes, google::protobuf::Message& to);
+bool try_decode(std::string_view bytes, google::protobuf::Message& to);
 [[noreturn]] void throw_other_type(std::string_view found,
                                    std::string_view expected);
 /// Visits the results of an `ask_all`.
@@ -81,6 +83,22 @@ reply<T> decode_reply(const outcome& result) try {
 } catch (const std::runtime_error& error) {
   return call_error{errc::outcome_unknown,
                     std::string{"the reply cannot be read: "} + error.what()};
+}
+
+/// Calls `f(decode_reply(result))`. Unless `f` takes the reply's memory, the
+/// next reply reuses it.
+template <class T, class F>
+void call_with_reply(F& f, const outcome& result) {
+  if constexpr (protobuf_message<T>)
+    if (result.code == errc::none && !result.parsed
+        && result.type == name_of<T>()) [[likely]] {
+      recycled<reply<T>> room{result.bytes.size()};
+      if (!*room) // a callback has stored an error in it
+        *room = reply<T>{};
+      if (try_decode(result.bytes, const_cast<T&>(**room)))
+        return void(f(std::move(*room)));
+    }
+  f(decode_reply<T>(result));
 }
 
 } // namespace troupe::calls

@@ -219,13 +219,20 @@ void memory_network::move(memory_link& from, node_id to) {
   });
 }
 
-// One that nothing of the same order is before.
+// One that nothing of the same order is before, perhaps joined with others.
 memory_link::frame memory_link::take_one(session& from) {
   auto& all = from.frames;
   auto order = all[net_.time_.below(all.size())].order;
   auto i = std::ranges::find(all, order, &frame::order);
   auto out = std::move(*i);
   all.erase(i);
+  while (out.joins && !all.empty() && all.front().kind == out.kind
+         && net_.time_.below(4) != 0) {
+    out.bytes += all.front().bytes;
+    out.reserved_bytes += all.front().reserved_bytes;
+    all.pop_front();
+    --from.accepted;
+  }
   return out;
 }
 
@@ -315,7 +322,7 @@ link::send_result memory_link::send(node_id to, const link::outgoing_frame& x) {
   with.bytes += x.size;
   with.reserved_bytes += reserved;
   ++with.accepted;
-  with.frames.push_back({x.order, x.kind, x.bytes(), reserved});
+  with.frames.push_back({x.order, x.kind, x.bytes(), reserved, x.joins});
   net_.move(*this, to);
   return send_result::accepted;
 }

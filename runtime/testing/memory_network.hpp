@@ -108,6 +108,7 @@ private:
     std::uint8_t kind;
     std::string bytes;
     std::size_t reserved_bytes; // all of them, or none
+    bool joins;
   };
   struct session {
     std::uint64_t life = 0; // of the peer's process; 0: never met

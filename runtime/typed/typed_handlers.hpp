@@ -12,6 +12,7 @@
 #include <caf/response_promise.hpp>
 #include <caf/result.hpp>
 
+#include <troupe/actors/partition/declared_behavior.hpp>
 #include <troupe/actors/payload/protobuf_inspect.hpp>
 #include <troupe/actors/plane/message/request_scope.hpp>
 #include <troupe/actors/plane/message/stream_place.hpp>
@@ -161,9 +162,20 @@ inline constexpr auto kind_of_result =
         ? handler_traits::result::value
         : handler_traits::result::promise;
 
+template <class Reply>
+caf::result<caf::message> returned(partition& self, Reply&& value,
+                                   bool is_routed) {
+  if (is_routed
+      && try_respond(self, calls::name_of<std::remove_cvref_t<Reply>>(), value))
+    return caf::delegated<caf::message>{};
+  return caf::make_message(std::forward<Reply>(value));
+}
+
+/// `is_routed` is as in `handler_traits::run`.
 template <class Reply, class Actor, class M>
 caf::result<caf::message> run_handler(Actor& self, const std::string& key,
-                                      const M& message) {
+                                      const M& message,
+                                      bool is_routed = false) {
   using result =
       std::remove_cvref_t<decltype(call_handler(self, key, message))>;
   auto handled = [&] {
@@ -180,11 +192,15 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
       call_handler(self, key, message);
       return caf::message{};
     } else if constexpr (std::is_same_v<result, Reply>) {
-      return caf::make_message(call_handler(self, key, message));
+      return returned(self, call_handler(self, key, message), is_routed);
     } else if constexpr (std::is_same_v<result, reply<Reply>>) {
       auto value = call_handler(self, key, message);
-      return response_for(self, value ? handled_message{} : handled(),
-                          std::move(value));
+      if (!value)
+        return response_for(self, handled(), value.error());
+      if constexpr (std::is_void_v<Reply>)
+        return caf::message{};
+      else
+        return returned(self, *std::move(value), is_routed);
     } else {
       caf::result<Reply> value = call_handler(self, key, message);
       caf::result<caf::message> out{std::move(value.value)};
@@ -195,6 +211,25 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
   } catch (const call_error& error) {
     return response_for(self, handled(), error);
   }
+}
+
+/// These two are the functions of `handler_traits`.
+template <class Reply, class Actor, class M>
+caf::result<caf::message> run_parsed(partition& self, const std::string& key,
+                                     const google::protobuf::Message& message,
+                                     bool is_routed) {
+  return run_handler<Reply>(static_cast<Actor&>(self), key,
+                            static_cast<const M&>(message), is_routed);
+}
+
+template <class Reply, class Actor, class M>
+caf::result<caf::message> run_encoded(partition& self, const std::string& key,
+                                      std::string_view bytes) {
+  calls::recycled<M> message{bytes.size()};
+  if (!calls::try_decode(bytes, *message))
+    return caf::skip();
+  return run_handler<Reply>(static_cast<Actor&>(self), key,
+                            std::as_const(*message), true);
 }
 
 /// The subscriber is added in the step in which its handler ends, so the

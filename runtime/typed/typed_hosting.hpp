@@ -91,7 +91,7 @@ void tell_presence(Actor& self, const proto::PresenceChange& change) {
   }
 }
 
-template <class Actor, class Signature, bool TakesTimers = true>
+template <class Actor, class Signature, bool IsSubscription = false>
 handler_traits traits_of_handler() {
   using traits = calls::signature_traits<Signature>;
   using message = typename traits::request;
@@ -100,12 +100,17 @@ handler_traits traits_of_handler() {
   handler_traits out{calls::name_of<message>(),
                      kind_of_result<typename traits::reply, result>,
                      calls::is_listed<message, typename Actor::interleaves>};
-  if constexpr (TakesTimers)
-    out.run = [](partition& self, const std::string& key,
-                 const google::protobuf::Message& x) {
-      (void)run_handler<typename traits::reply>(static_cast<Actor&>(self), key,
-                                                static_cast<const message&>(x));
-    };
+  using reply_type = typename traits::reply;
+  if constexpr (!IsSubscription)
+    out.run = run_parsed<reply_type, Actor, message>;
+  if constexpr (!IsSubscription
+                && calls::declares<typename Actor::declaration, message>) {
+    out.api_type = &typeid(message);
+    out.has_empty_reply = std::is_void_v<reply_type>;
+    if constexpr (kind_of_result<reply_type,
+                                 result> == handler_traits::result::value)
+      out.run_encoded = run_encoded<reply_type, Actor, message>;
+  }
   return out;
 }
 
@@ -166,14 +171,15 @@ public:
   }
 
   caf::behavior make_behavior() override {
-    caf::message_handler declared{handler_for<Signatures>()...};
+    caf::message_handler others;
     if constexpr (!std::is_same_v<subscriptions, messages<>>)
-      declared = declared.or_else(publisher_handlers(subscriptions{}));
+      others = publisher_handlers(subscriptions{});
     if constexpr (has_handler<Actor, gap>)
-      declared = declared.or_else(notice_handlers<gap>());
+      others = others.or_else(notice_handlers<gap>());
     if constexpr (has_handler<Actor, unsubscribed>)
-      declared = declared.or_else(notice_handlers<unsubscribed>());
-    return declared.or_else(Actor::make_behavior());
+      others = others.or_else(notice_handlers<unsubscribed>());
+    return declared_behavior::make(*this, declared_handlers(),
+                                   others.or_else(Actor::make_behavior()));
   }
 
 private:
@@ -186,20 +192,11 @@ private:
     static const auto all = []<class... More>(messages<More...>) {
       std::vector<handler_traits> out{
           traits_of_handler<Actor, Signatures>()...,
-          traits_of_handler<Actor, More, false>()...};
+          traits_of_handler<Actor, More, true>()...};
       timer_finder<Actor>::add_all(out);
       return out;
     }(subscriptions{});
     return all;
-  }
-
-  template <class Signature>
-  auto handler_for() {
-    using traits = calls::signature_traits<Signature>;
-    return [this](const std::string& key,
-                  const typename traits::request& message) {
-      return run_handler<typename traits::reply, Actor>(*this, key, message);
-    };
   }
 
   // For the actor's own subscriptions. Those to a singleton have no key.

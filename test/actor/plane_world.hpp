@@ -110,6 +110,7 @@ public:
       cluster_settings settings = all.settings;
       plane->attach({self, settings, [w = &all] { return w->now; }, started},
                     net);
+      plane->set_level(map_level_newest);
       plane->region_known(region_id{1}, "r", all.partitions);
       plane->clock().lease_extended(all.now + 3600s);
     }

@@ -14,8 +14,8 @@ namespace compare {
 /// one, and calls `done(has_succeeded)`. Each actor has 16 requests at most,
 /// because CAF searches them linearly.
 template <class Send>
-void measure_actors(caf::actor_system& system, std::size_t outstanding,
-                    load& all, load::result& to, Send send) {
+void run_actors(caf::actor_system& system, std::size_t outstanding, load& all,
+                const std::function<void()>& measure, Send send) {
   struct requester {
     void ask() {
       send(self, std::to_string(random() % entity_keys),
@@ -48,8 +48,15 @@ void measure_actors(caf::actor_system& system, std::size_t outstanding,
             one->ask();
         }));
   }
-  all.measure(to, [] {});
+  measure();
   self->wait_for(actors);
+}
+
+template <class Send>
+void measure_actors(caf::actor_system& system, std::size_t outstanding,
+                    load& all, load::result& to, Send send) {
+  run_actors(
+      system, outstanding, all, [&] { all.measure(to, [] {}); }, send);
 }
 
 /// The same with CAF's `request`.

@@ -129,6 +129,16 @@ TEST_CASE("fuzz: the first inputs are written", "[.][seeds]") {
   answer.set_epoch(5);
   answer.set_asked_by(1);
   write("plane", frame(frame_kind::answer, answer, number));
+  std::string messages(1, static_cast<char>(frame_kind::messages));
+  std::string answers(1, static_cast<char>(frame_kind::answers));
+  for (std::uint64_t request = 0; request < 3; ++request) {
+    message_record record{1, 0, 5, request, 3, 1, 1000, 1000, "k", number};
+    record.path = request == 2 ? "\2" : "";
+    messages.append(head_of(record)).append("k" + number).append(record.path);
+    answers.append(head_of(answer_record{request, 3, 5, 1, text})).append(text);
+  }
+  write("plane", messages);
+  write("plane", answers);
   proto::Fences fences;
   fences.set_asked_by(1);
   auto& row = *fences.add_rows();

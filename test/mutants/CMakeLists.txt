@@ -94,6 +94,7 @@ include(topic.cmake)
 include(turn.cmake)
 include(defaults.cmake)
 include(upgrade.cmake)
+include(records.cmake)
 
 get_property(mutations GLOBAL PROPERTY mutations)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/all "${mutations}")

@@ -88,10 +88,10 @@ mutant(held_goes_before_returned sim_cluster cluster/handoff/stream.hpp
     release(returned_, port, false);]==]
   test/sim/cluster/sim_node*.cpp ${strict})
 mutant(late_return_is_dropped unit_handoff cluster/handoff/stream.hpp
-  "if (at <= void_epoch_)" "if (at <= void_epoch_ || at < epoch_)"
+  "if (has_given_up(at))" "if (has_given_up(at) || at < epoch_)"
   test/unit/handoff/slot_test.cpp)
 mutant(return_of_a_void_stream_is_sent_again sim_cluster cluster/handoff/stream.hpp
-  "if (at <= void_epoch_)" "if (false)"
+  "if (has_given_up(at))" "if (false)"
   test/sim/cluster/sim_node*.cpp ${faulty})
 mutant(processed_counts_twice sim_cluster cluster/handoff/stream.hpp
   "std::min(messages, under_way_)"

@@ -4,7 +4,7 @@
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/addresses/address_book.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
-#include <troupe/actors/plane/message/message_head.hpp>
+#include <troupe/actors/plane/message/frame_records.hpp>
 #include <troupe/actors/plane/message/payload_limits.hpp>
 #include <troupe/actors/plane/message/scratch_bytes.hpp>
 #include <troupe/actors/plane/message/wire_element.hpp>
@@ -26,6 +26,15 @@ static std::string refusal(caf::actor_system& sys, errc code,
   return out;
 }
 
+static proto::Answer header_of(const answer_record& record) {
+  proto::Answer out;
+  out.set_request(record.request);
+  out.set_sender(record.sender);
+  out.set_epoch(record.epoch);
+  out.set_asked_by(record.asked_by);
+  return out;
+}
+
 void remote_replies::send_response(const remote_sender& to,
                                    std::uint64_t request, epoch at,
                                    const caf::type_erased_tuple& content,
@@ -42,19 +51,23 @@ bool remote_replies::send_response(const remote_sender& to,
                                    std::uint64_t request, epoch at,
                                    std::string_view payload,
                                    std::string_view region) {
-  written_head head{
-      answer_head{request, to.sender(), at.value, to.origin().started.value}};
+  auto [node, started] = to.origin();
   auto order = order_of_answers(to.sender() != 0 ? to.sender() : request);
   auto deliver = [&](link::frame_class how, std::string_view bytes) {
-    std::string_view parts[] = {head.bytes(), bytes};
-    return node_.send(to.origin().node, frame_kind::answer, how, order, parts);
+    answer_record record{request, to.sender(), at.value, started.value, bytes};
+    if (node_.level() < map_level_records) [[unlikely]]
+      return node_.send(node, frame_kind::answer, how, order, header_of(record),
+                        bytes);
+    auto head = head_of(record);
+    std::string_view parts[] = {head, bytes};
+    return node_.send(node, frame_kind::answers, how, order, parts);
   };
   // A response no larger than an error may use the space reserved for errors.
   constexpr std::size_t small = 256;
   bool fits = request != 0 && payload.size() <= small;
   auto is_too_large = [&] {
-    if (head.bytes().size() + payload.size()
-        <= node_.cfg().settings.frame_bytes_max)
+    constexpr std::size_t head_bytes_max = 48;
+    if (head_bytes_max + payload.size() <= node_.cfg().settings.frame_bytes_max)
       return false;
     auto* from = slots_.regions.find(region);
     return !from || !from->has_entities();

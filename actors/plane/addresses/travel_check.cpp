@@ -17,10 +17,16 @@
 
 namespace troupe {
 
+static_assert(travel_check::shallow_bytes <= 2 * protobuf_depth_max);
+
+bool travel_check::fits(std::size_t bytes) const {
+  return bytes + frame_header_bytes <= node_.cfg().settings.frame_bytes_max;
+}
+
 failure travel_check::check_size(std::size_t bytes) const {
-  auto limit = node_.cfg().settings.frame_bytes_max;
-  if (bytes + frame_header_bytes <= limit) [[likely]]
+  if (fits(bytes)) [[likely]]
     return {};
+  auto limit = node_.cfg().settings.frame_bytes_max;
   return {errc::message_too_large,
           std::to_string(bytes) + " bytes and a header exceed frame_bytes_max, "
               + std::to_string(limit),
@@ -29,7 +35,6 @@ failure travel_check::check_size(std::size_t bytes) const {
 
 failure travel_check::check(const caf::type_erased_tuple& values,
                             std::size_t first, std::size_t key_bytes) const {
-  constexpr std::size_t shallow_bytes = 2 * protobuf_depth_max;
   auto* usual =
       values.size() == first + 1 ? as_protobuf(values, first) : nullptr;
   if (usual && usual->ByteSizeLong() < shallow_bytes) [[likely]]

@@ -26,6 +26,11 @@ public:
   /// For simulations: untyped messages must be able to travel too.
   bool checks_all = false;
 
+  /// A message of this size is not nested too deeply.
+  static constexpr std::size_t shallow_bytes = 2000;
+  /// A key and a payload of this size fit into a frame.
+  bool fits(std::size_t bytes) const;
+
   /// Why `(key, payload...)` could not reach another node, if it could not.
   failure of_message(const caf::mailbox_element& message) const;
   /// Null, or the error that replaces a response which could not travel.

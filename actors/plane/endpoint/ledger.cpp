@@ -130,7 +130,9 @@ TROUPE_IN_PLACE auto ledger::done(const node_start& router, std::uint64_t bytes)
 
 auto ledger::take_tallies() -> list<tally> {
   std::lock_guard guard{mutex_};
-  return std::exchange(tallies_, {});
+  auto out = tallies_;
+  tallies_.clear();
+  return out;
 }
 
 } // namespace troupe

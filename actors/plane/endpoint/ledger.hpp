@@ -76,14 +76,8 @@ public:
   /// More than `count` open ones have begun in that second or later.
   bool has_more_since(std::uint32_t second, std::size_t count);
 
-  /// A message will begin soon.
-  void warm() {
-    std::lock_guard guard{mutex_};
-    if (requests_.capacity() > 0)
-      prefetch(requests_.data());
-    if (!tallies_.empty())
-      prefetch(tallies_.data());
-  }
+  /// A message will begin soon. Only the partition's thread reallocates.
+  void warm() const { prefetch(tallies_.data()); }
 
   std::uint32_t open() const { return open_.load(std::memory_order_acquire); }
   /// From now on `end` says which one was the last, or not any more.

@@ -1,7 +1,10 @@
 #include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
 
 #include <array>
+#include <cstddef>
 #include <typeinfo>
+
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -23,5 +26,19 @@ partition_endpoint::find(const caf::strong_actor_ptr& actor) {
     known = {type, dynamic_cast<endpoint_actor*>(object) != nullptr};
   return known.is_partition ? &of(actor) : nullptr;
 }
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Winvalid-offsetof" // it has no virtual base
+TROUPE_IN_PLACE void
+partition_endpoint::prefetch(const caf::actor_control_block* actor) {
+  const auto* object =
+      reinterpret_cast<const char*>(actor) + CAF_CACHE_LINE_SIZE;
+  troupe::prefetch(actor);
+  troupe::prefetch(object);
+  troupe::prefetch(object + offsetof(endpoint_actor, mailbox_));
+  troupe::prefetch(object + offsetof(endpoint_actor, bhvr_stack_), 16);
+  troupe::prefetch(object + offsetof(endpoint_actor, endpoint_storage_), 64);
+}
+#pragma GCC diagnostic pop
 
 } // namespace troupe

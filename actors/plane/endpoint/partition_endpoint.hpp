@@ -36,13 +36,8 @@ public:
   }
   /// Null if the actor is no partition.
   static partition_endpoint* find(const caf::strong_actor_ptr& actor);
-  /// Prefetches the memory that a delivery needs.
-  static void prefetch(const caf::strong_actor_ptr& actor) {
-    auto& self = *static_cast<endpoint_actor*>(actor->get());
-    troupe::prefetch(actor.get(), &self);
-    troupe::prefetch(&self.mailbox());
-    troupe::prefetch(self.endpoint_storage_, sizeof self.endpoint_storage_);
-  }
+  /// Prefetches the memory that a delivery needs, without reading any.
+  static void prefetch(const caf::actor_control_block* actor);
 
   const region_context& region() const { return *region_; }
   data_plane& plane() const { return *region_->plane; }
@@ -59,6 +54,9 @@ public:
   virtual void deliver_local(caf::mailbox_element_ptr element,
                              std::size_t payload,
                              caf::execution_unit* context) = 0;
+  /// The same for a `wire_element` of another node, which has its extra.
+  virtual void deliver_remote(caf::mailbox_element_ptr element,
+                              caf::execution_unit* context) = 0;
   virtual void deliver(const fence& request) = 0;
   /// No routed message follows.
   virtual void stop() = 0;

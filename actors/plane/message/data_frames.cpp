@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include <troupe/actors/plane/message/message_head.hpp>
 #include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/cluster/in_place.hpp>
 
@@ -33,57 +32,20 @@ bool parse(google::protobuf::MessageLite& to, std::string_view bytes) {
   return to.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-// Without the peer's clock, the time in transit is not counted.
-TROUPE_IN_PLACE time_limit limit_in(const message_head& head,
-                                    const frame_clock& clock) {
-  using std::chrono::microseconds;
-  constexpr std::uint64_t began_us_max = std::uint64_t{1} << 51;
-  auto now = clock.now();
-  time_limit out{now};
-  bool is_known = clock.offset && head.began_us - 1 < began_us_max;
-  if (is_known)
-    out.began = std::min(now, microseconds(head.began_us) + *clock.offset);
-  if (head.deadline_ms == 0)
-    return out;
-  out.deadline = now + std::chrono::milliseconds{head.deadline_ms};
-  if (is_known)
-    out.deadline = std::clamp(out.began + microseconds{head.timeout_us},
-                              boot_time{1}, out.deadline);
-  return out;
-}
-
-TROUPE_IN_PLACE std::optional<message_frame>
-take(caf::actor_system& sys, const message_head& head, std::string_view payload,
-     std::size_t bytes, const frame_clock& clock) {
-  if (head.request >> (slot_bits + sequence_bits) != 0)
-    return std::nullopt;
-  std::optional<message_frame> out{std::in_place};
-  out->key = {region_id{head.region}, head.partition};
-  out->epoch = epoch{head.epoch};
-  auto& msg = out->msg;
-  msg.request = head.request;
-  msg.sender = head.sender;
-  msg.element = wire_element::make(sys, head.key, payload);
-  msg.bytes = bytes;
-  for (char node : head.path)
-    msg.path.push_back(static_cast<std::uint64_t>(node));
-  if (head.deadline_ms > 0 || head.began_us > 0)
-    msg.limit = limit_in(head, clock);
-  return out;
-}
-
 std::optional<message_frame> take(caf::actor_system& sys,
                                   const proto::Message& header,
-                                  std::string_view payload, std::size_t bytes,
+                                  std::string_view payload,
                                   const frame_clock& clock) {
-  if (header.path_size() > path_max)
-    return std::nullopt;
-  auto out = take(sys, message_head::of(header), payload, bytes, clock);
-  auto chain = ask_chain::unpack(header.chain());
-  if (!out || !chain)
+  auto out = read_message(
+      sys,
+      message_record{header.region(), header.partition(), header.epoch(),
+                     header.request(), header.sender(), header.began_us(),
+                     header.timeout_us(), header.deadline_ms(), header.key(),
+                     payload, "", header.chain()},
+      clock);
+  if (!out || header.path_size() > path_max)
     return std::nullopt;
   auto& msg = out->msg;
-  msg.chain = std::move(*chain);
   for (auto node : header.path())
     msg.path.push_back(node);
   msg.trace = trace_context::unpack(header.trace());
@@ -95,20 +57,40 @@ std::optional<message_frame> take(caf::actor_system& sys,
   return out;
 }
 
-TROUPE_IN_PLACE void set_limit(const time_limit& limit,
-                               const frame_clock& clock, message_head& to) {
+} // namespace
+
+// Without the peer's clock, the time in transit is not counted.
+TROUPE_IN_PLACE time_limit limit_in(const message_record& record, boot_time now,
+                                    std::optional<boot_time> offset) {
+  using std::chrono::microseconds;
+  constexpr std::uint64_t began_us_max = std::uint64_t{1} << 51;
+  if (record.deadline_ms == 0 && record.began_us == 0)
+    return {};
+  time_limit out{now};
+  bool is_known = offset && record.began_us - 1 < began_us_max;
+  if (is_known)
+    out.began = std::min(now, microseconds(record.began_us) + *offset);
+  if (record.deadline_ms == 0)
+    return out;
+  out.deadline = now + std::chrono::milliseconds{record.deadline_ms};
+  if (is_known)
+    out.deadline = std::clamp(out.began + microseconds{record.timeout_us},
+                              boot_time{1}, out.deadline);
+  return out;
+}
+
+TROUPE_IN_PLACE void set_limit(const time_limit& limit, boot_time now,
+                               bool tells_beginning, message_record& to) {
   constexpr std::chrono::microseconds unit{1};
   if (limit)
     to.deadline_ms = static_cast<std::uint32_t>(
-        std::max<std::int64_t>(1, limit.left(clock.now()).count()));
-  if (!clock.tells_beginning || limit.began <= boot_time{0}
+        std::max<std::int64_t>(1, limit.left(now).count()));
+  if (!tells_beginning || limit.began <= boot_time{0}
       || limit.span() / unit > UINT32_MAX)
     return;
   to.began_us = limit.began / unit;
   to.timeout_us = limit ? static_cast<std::uint32_t>(limit.span() / unit) : 0;
 }
-
-} // namespace
 
 void append_frame_head(std::string& out,
                        const google::protobuf::MessageLite& header) {
@@ -119,28 +101,49 @@ void append_frame_head(std::string& out,
   std::memcpy(out.data() + from, &size, sizeof size);
 }
 
-TROUPE_IN_PLACE message_head head_of(partition_key key, epoch at,
-                                     const envelope& msg,
-                                     const frame_clock& clock) {
-  message_head out{key.region.value,     key.partition,    at.value,
-                   msg.request,          msg.sender,       0,
-                   key_of(*msg.element), msg.path.packed()};
-  set_limit(msg.limit, clock, out);
+TROUPE_IN_PLACE message_record record_of(partition_key key, epoch at,
+                                         const envelope& msg,
+                                         const frame_clock& clock) {
+  message_record out{.region = key.region.value,
+                     .partition = key.partition,
+                     .epoch = at.value,
+                     .request = msg.request,
+                     .sender = msg.sender,
+                     .key = key_of(*msg.element),
+                     .path = msg.path.packed(),
+                     .chain = msg.chain.packed()};
+  set_limit(msg.limit, msg.limit ? clock.now() : boot_time{},
+            clock.tells_beginning, out);
   return out;
 }
 
-TROUPE_IN_PLACE std::optional<message_frame>
-read_message(caf::actor_system& sys, std::string_view frame,
-             const frame_clock& clock) {
-  auto parts = split(frame);
-  if (!parts)
+std::optional<message_frame> read_message(caf::actor_system& sys,
+                                          const message_record& record,
+                                          const frame_clock& clock) {
+  auto chain = ask_chain::unpack(record.chain);
+  if (!chain || !has_valid_request(record))
     return std::nullopt;
-  if (message_head head; head.read(parts->header))
-    return take(sys, head, parts->payload, frame.size(), clock);
+  std::optional<message_frame> out{std::in_place};
+  out->key = {region_id{record.region}, record.partition};
+  out->epoch = epoch{record.epoch};
+  auto& msg = out->msg;
+  msg.request = record.request;
+  msg.sender = record.sender;
+  msg.element = wire_element::make(sys, record.key, record.payload);
+  msg.bytes = element_bytes + record.key.size() + record.payload.size();
+  for (char node : record.path)
+    msg.path.push_back(static_cast<std::uint64_t>(node));
+  msg.limit = limit_in(record, clock.now(), clock.offset);
+  msg.chain = std::move(*chain);
+  return out;
+}
+
+std::optional<message_frame> read_message(caf::actor_system& sys,
+                                          std::string_view frame,
+                                          const frame_clock& clock) {
   proto::Message header;
-  if (!parse(header, parts->header))
-    return std::nullopt;
-  return take(sys, header, parts->payload, frame.size(), clock);
+  auto payload = read_header(frame, header);
+  return payload ? take(sys, header, *payload, clock) : std::nullopt;
 }
 
 std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
@@ -151,7 +154,7 @@ std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
   if (!parts || !parse(back, parts->header)
       || back.stage() > static_cast<std::uint32_t>(stage::pausing))
     return std::nullopt;
-  auto what = take(sys, back.message(), parts->payload, frame.size(), clock);
+  auto what = take(sys, back.message(), parts->payload, clock);
   if (!what)
     return std::nullopt;
   return give_back_frame{std::move(*what),
@@ -162,18 +165,12 @@ std::optional<give_back_frame> read_give_back(caf::actor_system& sys,
                          incarnation{back.asked_by()}};
 }
 
-TROUPE_IN_PLACE bool read_answer(std::string_view frame, answer_frame& to) {
-  auto parts = split(frame);
-  if (!parts)
-    return false;
-  if (!to.header.read(parts->header)) {
-    proto::Answer header;
-    if (!parse(header, parts->header))
-      return false;
-    to.header = answer_head::of(header);
-  }
-  to.payload = parts->payload;
-  return true;
+std::optional<answer_record> read_answer(std::string_view frame) {
+  proto::Answer header;
+  return read_header(frame, header).transform([&](std::string_view payload) {
+    return answer_record{header.request(), header.sender(), header.epoch(),
+                         header.asked_by(), payload};
+  });
 }
 
 template <class Header>
@@ -203,16 +200,15 @@ std::optional<proto::Processed> read_processed(std::string_view frame) {
 
 void write_message(proto::Message& out, partition_key key, epoch at,
                    const envelope& msg, const frame_clock& clock) {
-  out.set_region(key.region.value);
-  out.set_partition(key.partition);
-  out.set_epoch(at.value);
-  out.set_request(msg.request);
-  out.set_sender(msg.sender);
-  message_head times;
-  set_limit(msg.limit, clock, times);
-  out.set_deadline_ms(times.deadline_ms);
-  out.set_began_us(times.began_us);
-  out.set_timeout_us(times.timeout_us);
+  auto record = record_of(key, at, msg, clock);
+  out.set_region(record.region);
+  out.set_partition(record.partition);
+  out.set_epoch(record.epoch);
+  out.set_request(record.request);
+  out.set_sender(record.sender);
+  out.set_deadline_ms(record.deadline_ms);
+  out.set_began_us(record.began_us);
+  out.set_timeout_us(record.timeout_us);
   if (msg.chain)
     out.mutable_chain()->assign(msg.chain.packed());
   for (std::size_t i = 0; i < msg.path.size(); ++i)
@@ -232,8 +228,7 @@ void write_message(proto::Message& out, partition_key key, epoch at,
   }
   if (msg.trace)
     out.mutable_trace()->assign(msg.trace.packed());
-  auto text = key_of(*msg.element);
-  out.set_key(text.data(), text.size());
+  out.set_key(record.key.data(), record.key.size());
 }
 
 void write_give_back(proto::GiveBack& out, partition_key key, epoch at,

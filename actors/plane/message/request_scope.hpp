@@ -12,6 +12,7 @@
 
 namespace troupe {
 
+class message_runner;
 struct open_command;
 
 /// The message that a partition's handler works for. The completions of its
@@ -55,6 +56,9 @@ public:
   request_context request;
   /// Null unless it is due when the handler returns. One that waits takes it.
   const message_credit* credit = nullptr;
+  /// Set while the message has neither stages nor an entry in the ledger. A
+  /// promise needs both; see `message_runner::track`.
+  message_runner* untracked = nullptr;
 
 private:
   static inline thread_local constinit request_scope* innermost_ = nullptr;

@@ -1,6 +1,6 @@
 #include <troupe/actors/plane/message/wire_element.hpp>
 
-#include <cstring>
+#include <algorithm>
 #include <string>
 
 #include <caf/make_type_erased_value.hpp>
@@ -14,23 +14,24 @@ namespace troupe {
 
 TROUPE_IN_PLACE caf::mailbox_element_ptr
 wire_element::make(caf::actor_system& sys, std::optional<std::string_view> key,
-                   std::string_view payload) {
-  tail more{payload.size() + (key ? key->size() : 0)};
-  return caf::mailbox_element_ptr{new (more) wire_element{sys, key, payload}};
+                   std::string_view payload, std::string_view more) {
+  tail bytes{(key ? key->size() : 0) + payload.size() + more.size()};
+  return caf::mailbox_element_ptr{new (bytes)
+                                      wire_element{sys, key, payload, more}};
 }
 
-wire_element::wire_element(caf::actor_system& sys,
-                           std::optional<std::string_view> key,
-                           std::string_view payload)
+TROUPE_IN_PLACE wire_element::wire_element(caf::actor_system& sys,
+                                           std::optional<std::string_view> key,
+                                           std::string_view payload,
+                                           std::string_view more)
     : sys_(sys),
       key_size_(key ? static_cast<std::uint32_t>(key->size()) : 0),
-      payload_size_(static_cast<std::uint32_t>(payload.size())),
+      payload_size_(static_cast<std::uint32_t>(payload.size() + more.size())),
       has_key_(key.has_value()) {
   auto* to = reinterpret_cast<char*>(this + 1);
-  if (key_size_ > 0)
-    std::memcpy(to, key->data(), key_size_);
-  if (payload_size_ > 0)
-    std::memcpy(to + key_size_, payload.data(), payload_size_);
+  to = std::ranges::copy(key.value_or(""), to).out;
+  to = std::ranges::copy(payload, to).out;
+  std::ranges::copy(more, to);
 }
 
 wire_element::~wire_element() {
@@ -61,7 +62,7 @@ wire_element::tuple& wire_element::values() const {
 [[gnu::noinline]] wire_element::tuple& wire_element::decode() const {
   auto& found =
       has_key_ ? read_.emplace(key()) : read_.emplace(payload_values{});
-  if (auto error = decode_payload(sys_, payload(), found.all())) {
+  if (auto error = decode_payload(sys_, payload(), found.all())) [[unlikely]] {
     // Who asked and gets an answer knows then that its message was processed,
     // but not with what result.
     auto code = !has_key_ ? errc::outcome_unknown

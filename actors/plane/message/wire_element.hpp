@@ -27,9 +27,11 @@ namespace troupe {
 class wire_element final : public caf::mailbox_element {
 public:
   /// Without a key the content is the payload alone, as that of an answer.
+  /// `more` continues the payload.
   static caf::mailbox_element_ptr make(caf::actor_system& sys,
                                        std::optional<std::string_view> key,
-                                       std::string_view payload);
+                                       std::string_view payload,
+                                       std::string_view more = {});
 
   ~wire_element() override;
 
@@ -70,7 +72,7 @@ private:
   };
 
   wire_element(caf::actor_system& sys, std::optional<std::string_view> key,
-               std::string_view payload);
+               std::string_view payload, std::string_view more);
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
   tuple& values() const;
   tuple& decode() const;

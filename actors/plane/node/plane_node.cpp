@@ -3,6 +3,7 @@
 #include <troupe/actors/plane/message/data_frames.hpp>
 #include <troupe/actors/plane/message/scratch_bytes.hpp>
 #include <troupe/actors/scheduling/actor_timers.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -22,17 +23,18 @@ link::send_result plane_node::send(node_id to, frame_kind kind,
   return send(to, kind, how, order, parts);
 }
 
-link::send_result plane_node::send(node_id to, frame_kind kind,
-                                   link::frame_class how,
-                                   link::frame_order order,
-                                   link::outgoing_frame::parts bytes) {
-  return links_.load(std::memory_order_acquire)
-      ->send(to, {how, static_cast<std::uint8_t>(kind), order, bytes});
+TROUPE_IN_PLACE link::send_result
+plane_node::send(node_id to, frame_kind kind, link::frame_class how,
+                 link::frame_order order, link::outgoing_frame::parts bytes) {
+  link::outgoing_frame frame{how, static_cast<std::uint8_t>(kind), order,
+                             bytes};
+  frame.joins = has_records(kind);
+  return links().send(to, frame);
 }
 
 void plane_node::ends_waiting(const caf::strong_actor_ptr& who,
                               caf::message_id request) {
-  stopwatches_.stop(stopwatch_id(who, request));
+  stopwatches_.stop(stopwatch_id(*who, request));
   if (timers_ && who->home_system == &sys_) // ids are unique only per system
     timers_->answered(who, request);
 }

@@ -24,9 +24,9 @@ namespace troupe {
 class actor_timers;
 
 /// Odd, so that it differs from the address of any message.
-inline std::uint64_t stopwatch_id(const caf::strong_actor_ptr& caller,
+inline std::uint64_t stopwatch_id(const caf::actor_control_block& caller,
                                   caf::message_id request) {
-  return ((caller->id() << 32) + request.request_id().integer_value()) << 1 | 1;
+  return ((caller.id() << 32) + request.request_id().integer_value()) << 1 | 1;
 }
 
 inline std::uint64_t stopwatch_id(const caf::mailbox_element& message) {

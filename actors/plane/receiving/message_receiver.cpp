@@ -1,5 +1,8 @@
 #include <troupe/actors/plane/receiving/message_receiver.hpp>
 
+#include <array>
+#include <utility>
+
 #include <troupe/actors/plane/addresses/address_book.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
 #include <troupe/actors/plane/message/data_frames.hpp>
@@ -18,6 +21,7 @@ void message_receiver::started(partition_key key, epoch at,
     auto& owner = partition_endpoint::of(actor);
     if (owner.is_gone())
       return; // the actor has terminated, and reports that itself
+    s.last_actor.store(actor.get(), std::memory_order_relaxed);
     s.actor = std::move(actor);
     s.put_offset =
         owner.local_done - static_cast<std::uint32_t>(s.door.entered());
@@ -45,30 +49,111 @@ void message_receiver::stopped(partition_key key, epoch at,
   });
 }
 
-void message_receiver::on_message(node_id from, incarnation started,
-                                  std::string_view frame,
-                                  caf::execution_unit* ctx) {
-  auto what = read_message(node_.system(), frame, clocks_.clock_for(from));
-  if (!what) {
-    node_.count_malformed();
-    return;
+// A hub's request passes other messages.
+static caf::message_id id_of(const caf::mailbox_element& message,
+                             std::uint64_t request) {
+  auto id = caf::make_message_id(request);
+  return request != 0 && is_session_request(message) ? id.with_high_priority()
+                                                     : id;
+}
+
+/// What the records of one frame have in common.
+struct message_receiver::frame_state {
+  node_start from;
+  boot_time now;
+  std::optional<boot_time> clock_offset;
+  caf::execution_unit* ctx;
+  caf::strong_actor_ptr sender{}; // of the previous record
+  std::uint64_t sender_number = 0;
+};
+
+// An open intake decides nothing, so the message needs no envelope.
+TROUPE_IN_PLACE bool message_receiver::try_deliver(slot& at,
+                                                   const message_record& record,
+                                                   frame_state& frame) {
+  if (!record.path.empty() || !has_valid_request(record))
+    return false;
+  auto element = wire_element::make(node_.system(), record.key, record.payload);
+  auto& extra = static_cast<wire_element&>(*element).extra;
+  extra.limit = limit_in(record, frame.now, frame.clock_offset);
+  if (!record.chain.empty()) {
+    auto chain = ask_chain::unpack(record.chain);
+    if (!chain)
+      return false;
+    extra.chain = std::move(*chain);
   }
+  if (!frame.sender || frame.sender_number != record.sender) {
+    frame.sender = addresses_.stand_in(frame.from, record.sender);
+    frame.sender_number = record.sender;
+  }
+  element->sender = frame.sender;
+  element->mid = id_of(*element, record.request);
+  std::lock_guard guard{at.mutex};
+  if (!at.core.in().admits(epoch{record.epoch}))
+    return false;
+  node_.counters().delivered.add(1);
+  partition_endpoint::of(at.actor).deliver_remote(std::move(element),
+                                                  frame.ctx);
+  return true;
+}
+
+// A record's slot is prefetched some records ahead of its delivery, and then
+// its actor.
+void message_receiver::on_messages(node_start from, std::string_view frame,
+                                   caf::execution_unit* ctx) {
+  constexpr std::size_t ahead = 4;
+  std::array<std::pair<message_record, slot*>, 2 * ahead> ring;
+  auto clock = clocks_.clock_for(from.node);
+  frame_state state{from, node_.now(), clock.offset, ctx};
+  slots_.flow.received_from(from);
+  for (std::size_t read = 0, used = 0; used < read || !frame.empty();) {
+    if (!frame.empty() && read < used + ring.size()) {
+      auto& [record, at] = ring[read % ring.size()];
+      if (!take_record(frame, record)) {
+        node_.count_malformed();
+        frame = {};
+        continue;
+      }
+      at = slots_.regions.find_slot(
+          {region_id{record.region}, record.partition});
+      if (at)
+        at->prefetch_intake();
+      ++read;
+      continue;
+    }
+    if (auto* later = ring[(used + ahead) % ring.size()].second)
+      later->prefetch_actor();
+    auto& [record, at] = ring[used++ % ring.size()];
+    if (!at || !try_deliver(*at, record, state)) [[unlikely]]
+      arrive(from, read_message(node_.system(), record, clock), ctx);
+  }
+}
+
+void message_receiver::on_message(node_start from, std::string_view frame,
+                                  caf::execution_unit* ctx) {
+  slots_.flow.received_from(from);
+  arrive(from,
+         read_message(node_.system(), frame, clocks_.clock_for(from.node)),
+         ctx);
+}
+
+void message_receiver::arrive(node_start from,
+                              std::optional<message_frame> what,
+                              caf::execution_unit* ctx) {
+  if (!what)
+    return node_.count_malformed();
   auto& msg = what->msg;
-  msg.origin = from;
-  msg.origin_started = started;
-  slots_.flow.received_from({from, started});
+  msg.origin = from.node;
+  msg.origin_started = from.started;
   region_plane* region = nullptr;
   auto* at = slots_.regions.find_slot(what->key, &region);
   if (!at) {
     // This node's map does not have the region yet, so return the message.
-    give_back(from, what->key, what->epoch, {}, msg);
+    give_back(from.node, what->key, what->epoch, {}, msg);
     return;
   }
-  at->prefetch();
   std::lock_guard guard{at->mutex};
   slot_env e{slots_, *region, what->key.partition, *at, ctx};
-  if (at->actor)
-    partition_endpoint::prefetch(at->actor);
   at->core.arrive(std::move(msg), what->epoch, e);
 }
 
@@ -99,10 +184,7 @@ message_receiver::restore_caller(envelope& msg, const region_plane& region,
   if (msg.origin != node_.cfg().self) {
     element.sender =
         addresses_.stand_in({msg.origin, msg.origin_started}, msg.sender);
-    if (msg.request != 0)
-      element.mid = is_session_request(element)
-                        ? caf::make_message_id(msg.request).with_high_priority()
-                        : caf::make_message_id(msg.request);
+    element.mid = id_of(element, msg.request);
   } else if (msg.request != 0 || msg.sender != 0) { // returned by another node
     auto who =
         msg.request != 0

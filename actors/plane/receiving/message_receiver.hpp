@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include <troupe/actors/plane/slots/slot_driver.hpp>
@@ -8,6 +9,8 @@ namespace troupe {
 
 class address_book;
 class peer_clocks;
+struct message_frame;
+struct message_record;
 
 /// The owner's side: delivers messages to this node's partitions, and returns
 /// the messages that they have not begun.
@@ -28,7 +31,9 @@ public:
   void stopped(partition_key key, epoch at,
                fifo<intake<envelope>::parcel> left);
 
-  void on_message(node_id from, incarnation started, std::string_view frame,
+  void on_messages(node_start from, std::string_view frame,
+                   caf::execution_unit* ctx);
+  void on_message(node_start from, std::string_view frame,
                   caf::execution_unit* ctx);
   void on_fences(node_id from, incarnation started, std::string_view frame);
   void deliver(slot_env& here, envelope&& msg) override;
@@ -39,6 +44,11 @@ public:
   void answer_fence(partition_key key, const fence& f);
 
 private:
+  struct frame_state;
+
+  bool try_deliver(slot& at, const message_record& record, frame_state& frame);
+  void arrive(node_start from, std::optional<message_frame> what,
+              caf::execution_unit* ctx);
   bool restore_caller(envelope& msg, const region_plane& region, partition_id p,
                       slot& at);
 

@@ -2,6 +2,7 @@
 
 #include <troupe/actors/error.hpp>
 #include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
 #include <troupe/actors/plane/addresses/travel_check.hpp>
 #include <troupe/actors/plane/endpoint/ask_sink.hpp>
@@ -24,7 +25,7 @@ static void time_request(plane_node& node, region_plane& to,
   if (message.mid.is_request() && to.meter->request.is_due()) [[unlikely]]
     if (!to.gateway && message.stages.empty() && message.sender
         && !remote_sender::of(message.sender) && node.is_attached())
-      node.stopwatches().start(stopwatch_id(message.sender, message.mid),
+      node.stopwatches().start(stopwatch_id(*message.sender, message.mid),
                                to.meter->request);
 }
 
@@ -184,6 +185,43 @@ errc message_sender::accept_at(region_plane& to, partition_id p,
   return accept_locked(to, p, std::move(what), ctx, keeps);
 }
 
+// It takes only messages that no check of `accept_at` would refuse or delay.
+TROUPE_IN_PLACE bool
+message_sender::try_send(region_plane& to, partition_id p, typed_message& what,
+                         const remote_streams::ticket_issuer* issue) {
+  auto* by = handling_now();
+  if (!by && what.sender && has_durable_.load(std::memory_order_relaxed))
+    by = partition_endpoint::find(what.sender);
+  auto only = to.only.load(std::memory_order_relaxed);
+  return p < to.partitions.load(std::memory_order_acquire)
+         && (only == region_plane::any_partition || only == p)
+         && what.key.size() <= node_.cfg().settings.key_bytes_max
+         && travel_.fits(what.key.size() + sizeof(protobuf_prefix<>)
+                         + what.bytes.size())
+         && !trace_scope::innermost()
+         && (!what.chain || what.chain.depth() <= ask_chain::depth_max)
+         && (!by || by->release_time() == partition_endpoint::release::now)
+         && streams_.try_send(to, p, what, issue);
+}
+
+errc message_sender::accept_at(region_plane& to, partition_id p,
+                               typed_message&& what, caf::execution_unit* ctx) {
+  auto element = wire_element::make(
+      node_.system(), what.key,
+      protobuf_prefix{what.type, what.bytes.size()}.view(), what.bytes);
+  element->sender = std::move(what.sender);
+  element->mid = what.id;
+  auto& extra = static_cast<wire_element&>(*element).extra;
+  extra.limit = what.limit;
+  extra.chain = std::move(what.chain);
+  if (what.key.size() > node_.cfg().settings.key_bytes_max)
+    return slots_.refusals.refuse_key(*element, to, what.key.size());
+  if (p >= to.partitions)
+    return slots_.refusals.refuse(*element, to, errc::partition_out_of_range,
+                                  "the region has fewer partitions by now");
+  return accept_at(to, p, std::move(element), ctx);
+}
+
 void message_sender::release(replication::held_message& message,
                              bool has_lease) {
   if (has_lease)
@@ -209,7 +247,7 @@ TROUPE_IN_PLACE bool message_sender::enter(const region_plane& to, slot& at,
   auto count = at.door.enter();
   if (!count)
     return false;
-  partition_endpoint::prefetch(at.actor);
+  partition_endpoint::prefetch(at.actor.get());
   if (!slots_.flow.admits_local(at, *count, payload)) {
     at.door.turn_back();
     return false;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <troupe/actors/plane/message/held_output.hpp>
+#include <troupe/actors/plane/sending/remote_streams.hpp>
 #include <troupe/actors/plane/slots/slot_driver.hpp>
 
 namespace troupe {
@@ -23,8 +24,9 @@ enum class overload : std::uint8_t { is_told, is_kept, is_ignored };
 /// Threads: any. Senders to different partitions share no lock.
 class message_sender {
 public:
-  message_sender(slot_driver& slots, travel_check& travel)
-      : node_(slots.node), slots_(slots), travel_(travel) {}
+  message_sender(slot_driver& slots, remote_streams& streams,
+                 travel_check& travel)
+      : node_(slots.node), slots_(slots), streams_(streams), travel_(travel) {}
 
   /// With durable partitions, even their delayed sends wait for commits.
   void expect_durable() { has_durable_ = true; }
@@ -39,6 +41,12 @@ public:
   errc accept_at(region_plane& to, partition_id p,
                  caf::mailbox_element_ptr&& what, caf::execution_unit* ctx,
                  time_limit limit = {}, overload keeps = overload::is_told);
+  errc accept_at(region_plane& to, partition_id p, typed_message&& what,
+                 caf::execution_unit* ctx);
+  /// A shortcut to try before that; see `remote_streams::try_send`. The time
+  /// limit must have begun just now.
+  bool try_send(region_plane& to, partition_id p, typed_message& what,
+                const remote_streams::ticket_issuer* issue = nullptr);
   /// For the messages of feeds; see `partition::place`.
   errc accept(region_plane& to, stream_place from,
               caf::mailbox_element_ptr&& what);
@@ -68,6 +76,7 @@ private:
 
   plane_node& node_;
   slot_driver& slots_;
+  remote_streams& streams_;
   travel_check& travel_;
   std::atomic<bool> has_durable_{false};
 };

@@ -1,6 +1,9 @@
 #include <troupe/actors/plane/sending/remote_streams.hpp>
 
+#include <algorithm>
+
 #include <troupe/actors/error.hpp>
+#include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/addresses/address_book.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
@@ -42,6 +45,83 @@ remote_streams::payload_of(slot_env& here, envelope& msg, std::string& room) {
   return std::nullopt;
 }
 
+// The number by which the owner's answer finds the request.
+TROUPE_IN_PLACE static std::uint64_t add_request(slot_env& here,
+                                                 open_request&& request) {
+  return std::uint64_t{here.region.slots.number_of(here.p)} << sequence_bits
+         | here.at.requests.add(std::move(request));
+}
+
+TROUPE_IN_PLACE link::send_result
+remote_streams::send_record(node_id owner, link::frame_class how,
+                            const message_record& record,
+                            std::string_view prefix) {
+  auto head = head_of(record, prefix.size());
+  std::string_view parts[] = {head,           record.key,  prefix,
+                              record.payload, record.path, record.chain};
+  bool is_plain = record.path.empty() && record.chain.empty();
+  return node_.send(owner, frame_kind::messages, how,
+                    order_of({region_id{record.region}, record.partition}),
+                    std::span{parts}.first(is_plain ? 4 : 6));
+}
+
+void remote_streams::set_tickets(sent_tickets& table) {
+  tickets_ = &table;
+  ticket_sender_ =
+      addresses_.senders().remember(node_.system(), table.address());
+}
+
+// Whatever goes wrong here is left to `send_message`, which reports it.
+TROUPE_IN_PLACE bool remote_streams::try_send(region_plane& region,
+                                              partition_id p,
+                                              typed_message& msg,
+                                              const ticket_issuer* issue) {
+  auto& at = region.slots[p];
+  protobuf_prefix prefix{msg.type, msg.bytes.size()};
+  message_record record{.partition = p,
+                        .key = msg.key,
+                        .payload = msg.bytes,
+                        .chain = msg.chain.packed()};
+  set_limit(msg.limit, msg.limit.began, true, record);
+  if (at.door.is_open() || node_.level() < map_level_records)
+    return false;
+  const auto* sender = issue ? tickets_->address().get() : msg.sender.get();
+  if (issue)
+    record.sender = ticket_sender_;
+  else if (sender)
+    record.sender = addresses_.senders().remember(node_.system(), msg.sender);
+  slot_env here{slots_, region, p, at};
+  here.message_key = msg.key;
+  std::lock_guard guard{at.mutex};
+  return at.core.try_send(here, [&](node_id owner, epoch e) -> std::size_t {
+    auto started = at.core.out().started();
+    record.region = region.id;
+    record.epoch = e.value;
+    if (issue && (record.request = (*issue)({&at, owner, started, e})) == 0)
+      return 0;
+    if (!issue && msg.id.is_request())
+      record.request = add_request(
+          here, {std::move(msg.sender), msg.id, {}, owner, started, e});
+    if (record.request != 0 && region.meter->request.is_due()) [[unlikely]]
+      node_.stopwatches().start(
+          stopwatch_id(*sender,
+                       issue ? caf::make_message_id(record.request) : msg.id),
+          region.meter->request);
+    if (send_record(owner, link::frame_class::data, record, prefix.view())
+        != link::send_result::accepted) [[unlikely]] {
+      if (issue)
+        tickets_->forget_stream(record.request);
+      else if (record.request != 0)
+        msg.sender = at.take_request(record.request)->source;
+      return 0;
+    }
+    node_.counters().accepted.add(1);
+    node_.counters().sent.add(1);
+    return element_bytes + msg.key.size() + prefix.view().size()
+           + msg.bytes.size();
+  });
+}
+
 std::optional<envelope> remote_streams::send_message(slot_env& here,
                                                      node_id owner, epoch e,
                                                      envelope&& msg) {
@@ -79,9 +159,7 @@ std::optional<envelope> remote_streams::send_message(slot_env& here,
                         at.core.out().started(), e,           msg.acted};
       if (!element.stages.empty())
         open.stages = std::move(element.stages);
-      auto seq = at.requests.add(std::move(open));
-      msg.request =
-          (std::uint64_t{region.slots.number_of(p)} << sequence_bits) | seq;
+      msg.request = add_request(here, std::move(open));
     }
     if (!asks) // an ask_sink receives only the response
       msg.sender =
@@ -101,16 +179,16 @@ std::optional<envelope> remote_streams::send_message(slot_env& here,
     msg.path.push_back(node_.cfg().self.value);
   auto key = here.key();
   auto send_as = [&](link::frame_class how) {
-    if (!msg.path.is_short() || msg.place || msg.trace || msg.chain) {
+    if (!msg.path.is_short() || msg.place || msg.trace
+        || node_.level() < map_level_records) {
       proto::Message header;
       write_message(header, key, e, msg, clocks_.clock_for(owner));
       return node_.send(owner, frame_kind::message, how, order_of(key), header,
                         *payload);
     }
-    auto head = head_of(key, e, msg, clocks_.clock_for(owner));
-    written_head written{head};
-    std::string_view parts[] = {written.bytes(), head.key, *payload};
-    return node_.send(owner, frame_kind::message, how, order_of(key), parts);
+    auto record = record_of(key, e, msg, clocks_.clock_for(owner));
+    record.payload = *payload;
+    return send_record(owner, how, record);
   };
   auto sent = send_as(link::frame_class::data);
   // Messages held during a move are released in a burst, and are not retried.
@@ -150,7 +228,32 @@ void remote_streams::wait_for_owner(region_plane& region, partition_id p,
     open->owner = {};
 }
 
+// The errors follow the replies that are in the mailbox already.
+void remote_streams::fail_tickets(
+    const char* why, const std::function<bool(const sent_on&)>& which) {
+  if (tickets_)
+    for (auto ticket : tickets_->forget_streams(which))
+      slots_.refusals.fail_request(tickets_->address(),
+                                   caf::make_message_id(ticket),
+                                   make_error(errc::outcome_unknown, why));
+}
+
+void remote_streams::fail_lost_tickets() {
+  auto lost = slots_.take_lost();
+  if (lost.empty())
+    return;
+  constexpr auto slot_of = &slot_driver::lost_stream::at;
+  std::ranges::sort(lost, {}, slot_of);
+  fail_tickets(owner_lost_text, [&](const sent_on& sent) {
+    return std::ranges::any_of(
+        std::ranges::equal_range(lost, sent.at, {}, slot_of), [&](auto& one) {
+          return sent.owner == one.owner && sent.epoch <= one.epoch;
+        });
+  });
+}
+
 void remote_streams::stop() {
+  constexpr auto stopped_text = "this node stopped before the owner responded";
   slots_.each_slot([](slot& at, slot_env& e) {
     at.core.stop(e);
     at.requests.take_if(
@@ -160,10 +263,11 @@ void remote_streams::stop() {
               remote_sender::of(one.source)
                   ? "a node that relayed the request stopped before the owner "
                     "responded"
-                  : "this node stopped before the owner responded";
+                  : stopped_text;
           e.fail_request(std::move(one), why);
         });
   });
+  fail_tickets(stopped_text, [](auto&) { return true; });
 }
 
 bool remote_streams::relays_responses() {
@@ -178,35 +282,70 @@ bool remote_streams::relays_responses() {
   return out;
 }
 
-void remote_streams::on_response(node_id from, std::string_view frame,
-                                 caf::execution_unit* ctx) {
-  answer_frame answer;
-  if (!read_answer(frame, answer)) {
+// None: it is too late, because the stream was abandoned.
+std::optional<open_request> remote_streams::take_request(node_id from,
+                                                         std::uint64_t number) {
+  if (tickets_ && reply_batch::is_ticket(number))
+    return open_request{tickets_->address(), caf::make_message_id(number)};
+  auto* at = slots_.regions.find_slot_numbered(
+      static_cast<std::uint32_t>(number >> sequence_bits));
+  if (!at) {
     node_.count_malformed();
-    return;
+    return std::nullopt;
   }
-  auto& header = answer.header;
-  if (incarnation{header.asked_by} != node_.cfg().started)
+  std::lock_guard guard{at->mutex};
+  auto* open = at->find_request(number);
+  return open && open->owner == from ? at->take_request(number) : std::nullopt;
+}
+
+void remote_streams::take_answer(node_id from, const answer_record& answer,
+                                 reply_batch::writer& batch) {
+  if (incarnation{answer.asked_by} != node_.cfg().started)
     return;
-  if (header.request == 0)
-    return addresses_.replies().deliver_to_actor(header.sender, answer.payload,
-                                                 ctx);
-  auto seq = sequence_of(header.request);
-  auto* found = slots_.regions.find_slot_numbered(
-      static_cast<std::uint32_t>(header.request >> sequence_bits));
-  if (!found) {
+  if (answer.request == 0) {
+    batch.flush();
+    return addresses_.replies().deliver_to_actor(answer.sender, answer.payload,
+                                                 batch.context);
+  }
+  auto waiting = take_request(from, answer.request);
+  if (!waiting)
+    return;
+  auto& source = waiting->source;
+  if (!waiting->acted && !waiting->stages && !remote_sender::of(source)
+      && batch.add(source, waiting->mid, answer.payload))
+    return node_.stopwatches().stop(stopwatch_id(*source, waiting->mid));
+  batch.flush();
+  pass_on(from, answer, std::move(*waiting), batch.context);
+}
+
+void remote_streams::on_answers(node_id from, std::string_view frame,
+                                caf::execution_unit* ctx) {
+  reply_batch::writer batch{frame.size(), ctx};
+  for (answer_record answer; !frame.empty();) {
+    const auto* begin = frame.data();
+    if (!take_record(frame, answer))
+      return node_.count_malformed();
+    if (tickets_ && reply_batch::is_ticket(answer.request)
+        && incarnation{answer.asked_by} == node_.cfg().started
+        && batch.add(tickets_->address(), {begin, frame.data()}))
+      node_.stopwatches().stop(stopwatch_id(
+          *tickets_->address(), caf::make_message_id(answer.request)));
+    else
+      take_answer(from, answer, batch);
+  }
+}
+
+void remote_streams::on_answer(node_id from, std::string_view frame,
+                               caf::execution_unit* ctx) {
+  reply_batch::writer batch{frame.size(), ctx};
+  if (auto answer = read_answer(frame))
+    take_answer(from, *answer, batch);
+  else
     node_.count_malformed();
-    return;
-  }
-  open_request waiting;
-  {
-    auto& at = *found;
-    std::lock_guard guard{at.mutex};
-    auto* open = at.requests.find(seq);
-    if (!open || open->owner != from)
-      return; // too late: the stream was abandoned
-    waiting = at.requests.take(seq);
-  }
+}
+
+void remote_streams::pass_on(node_id from, const answer_record& answer,
+                             open_request waiting, caf::execution_unit* ctx) {
   if (waiting.acted)
     if (auto why = after_acting(
             wire_element::make(node_.system(), std::nullopt, answer.payload)
@@ -224,9 +363,9 @@ void remote_streams::on_response(node_id from, std::string_view frame,
       wire_element::make(node_.system(), std::nullopt, answer.payload);
   auto& asker = *waiting.source->get();
   if (auto* sink = exactly<ask_sink>(asker)) {
-    node_.stopwatches().stop(stopwatch_id(waiting.source, waiting.mid));
+    node_.stopwatches().stop(stopwatch_id(*waiting.source, waiting.mid));
     return sink->finish({element->move_content_to_message(),
-                         epoch{header.epoch},
+                         epoch{answer.epoch},
                          {node_.cfg().self.value, from.value}});
   }
   if (!waiting.stages) {
@@ -257,6 +396,16 @@ void remote_streams::on_give_back(node_id from, std::string_view frame) {
                                 *back->what.msg.element);
 }
 
+// A request that has ended gets a number that names no request.
+void remote_streams::move_ticket_to_slot(slot_env& here, envelope& msg,
+                                         epoch sent_at) {
+  auto ticket = std::exchange(msg.request, reply_batch::mark);
+  if (tickets_ && !here.at.core.out().has_given_up(sent_at)
+      && tickets_->forget_stream(ticket))
+    msg.request =
+        add_request(here, {tickets_->address(), caf::make_message_id(ticket)});
+}
+
 // Handles a message of this node that `from` did not accept.
 void remote_streams::came_back(node_id from, message_frame what,
                                const std::optional<route>& known) {
@@ -264,6 +413,8 @@ void remote_streams::came_back(node_id from, message_frame what,
   auto& msg = what.msg;
   msg.origin = node_.cfg().self;
   slots_.with_slot(what.key, [&](slot& at, slot_env& e) {
+    if (reply_batch::is_ticket(msg.request))
+      move_ticket_to_slot(e, msg, what.epoch);
     wait_for_owner(e.region, what.key.partition, at, from, msg);
     at.core.returned(std::move(msg), what.epoch,
                      known.value_or(at.core.out().known()), e);
@@ -306,16 +457,27 @@ void remote_streams::on_processed(node_id from, std::string_view frame) {
                      });
 }
 
+void remote_streams::take_back(const link::untaken_frame& frame, node_id from) {
+  frame_clock own_clock{.now = node_.cfg().now, .offset = boot_time{0}};
+  auto take = [&](const auto& message) {
+    if (auto what = read_message(node_.system(), message, own_clock))
+      came_back(from, std::move(*what), std::nullopt);
+  };
+  std::string_view rest = frame.payload;
+  if (frame_kind{frame.kind} == frame_kind::message)
+    take(rest);
+  else if (frame_kind{frame.kind} == frame_kind::messages)
+    for (message_record record; take_record(rest, record);)
+      take(record);
+}
+
 // After a goodbye, the peer has processed or returned every message it took,
 // and the rest are in `untaken`. After any other end, the outcomes are unknown.
 void remote_streams::session_ended(const link::session_end& end) {
   bool in_order = end.reason == link::end_reason::goodbye;
   auto upto = end.incarnation ? end.incarnation : incarnation{~0ull};
-  frame_clock own_clock{.now = node_.cfg().now, .offset = boot_time{0}};
   for (auto& frame : end.untaken)
-    if (static_cast<frame_kind>(frame.kind) == frame_kind::message)
-      if (auto what = read_message(node_.system(), frame.payload, own_clock))
-        came_back(end.peer, std::move(*what), std::nullopt);
+    take_back(frame, end.peer);
   end_streams(end.peer, upto, log_index{~0ull}, in_order);
   if (end.reason != link::end_reason::peer_forgot
       && end.reason != link::end_reason::stopped)
@@ -340,6 +502,10 @@ void remote_streams::owner_lost(node_id node, incarnation upto, log_index at) {
 void remote_streams::end_streams(node_id node, incarnation upto, log_index at,
                                  bool in_order) {
   slots_.flow.learn_room(node, any_room); // a live node reports it again
+  auto is_lost = [&](const auto& one) {
+    return one.owner == node && one.owner_started <= upto
+           && one.epoch.value <= at.value;
+  };
   slots_.each_slot([&](slot& here, slot_env& e) {
     if (here.core.out().streams_to(node, upto, at)) {
       if (in_order)
@@ -347,11 +513,10 @@ void remote_streams::end_streams(node_id node, incarnation upto, log_index at,
       else
         here.core.give_up(upto, at, e);
     }
-    e.fail_requests([&](const open_request& one) {
-      return one.owner == node && one.owner_started <= upto
-             && one.epoch.value <= at.value;
-    });
+    e.fail_requests(is_lost);
   });
+  fail_tickets(owner_lost_text, is_lost);
+  fail_lost_tickets();
 }
 
 } // namespace troupe

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <troupe/actors/plane/endpoint/key_list.hpp>
+#include <troupe/actors/plane/endpoint/partition_endpoint.hpp>
 #include <troupe/actors/plane/message/envelope.hpp>
 #include <troupe/actors/plane/meters/region_meter.hpp>
 #include <troupe/actors/plane/slots/request_table.hpp>
@@ -42,6 +43,8 @@ struct alignas(64) slot {
   bool is_crowded = false;
   request_table requests;
   std::uint64_t held_bytes = 0;
+  // Only for prefetching without the lock: it may have been destroyed.
+  std::atomic<const caf::actor_control_block*> last_actor{nullptr};
   partition_slot<envelope> core;
 
   open_request* find_request(std::uint64_t number) {
@@ -58,6 +61,17 @@ struct alignas(64) slot {
   /// Fetches all of the slot's cache lines at once. A sender on the fast path
   /// (the door) needs only the first line.
   void prefetch() const { troupe::prefetch(this, sizeof(slot) - 63); }
+  /// The same for the lines that a message to another node needs.
+  void prefetch_stream() const { troupe::prefetch(this, 4 * 64 - 63); }
+  /// These two fetch what the delivery of another node's message needs.
+  void prefetch_intake() const {
+    troupe::prefetch(this);
+    troupe::prefetch(&core.in());
+  }
+  void prefetch_actor() const {
+    if (auto* last = last_actor.load(std::memory_order_relaxed))
+      partition_endpoint::prefetch(last);
+  }
 
   /// Counts the local messages in the mailbox, given how many passed the door
   /// and how many the actor has finished. Call under the lock or inside the

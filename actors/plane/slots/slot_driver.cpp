@@ -17,6 +17,16 @@ void slot_driver::send_fence(node_id to, frame_kind kind, partition_key key,
   node.send(to, kind, link::frame_class::reserved, order_of(key), out);
 }
 
+void slot_driver::note_lost(const lost_stream& lost) {
+  std::lock_guard guard{mutex_};
+  lost_.push_back(lost);
+}
+
+auto slot_driver::take_lost() -> std::vector<lost_stream> {
+  std::lock_guard guard{mutex_};
+  return std::exchange(lost_, {});
+}
+
 void slot_driver::tick(boot_time now) {
   each_active([&](slot& at, slot_env& e) {
     at.core.expire(now, node.cfg().settings.fence_deadline, e);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <troupe/actors/plane/node/plane_node.hpp>
 #include <troupe/actors/plane/slots/flow_control.hpp>
@@ -64,6 +65,15 @@ public:
   void send_fence(node_id to, frame_kind kind, partition_key key,
                   const fence& f);
 
+  /// A stream was given up, with all that it sent up to that epoch.
+  struct lost_stream {
+    const slot* at;
+    node_id owner;
+    troupe::epoch epoch;
+  };
+  void note_lost(const lost_stream& lost);
+  std::vector<lost_stream> take_lost();
+
   // -- held messages ----------------------------------------------------------
 
   void tick(boot_time now);
@@ -76,8 +86,9 @@ public:
   void drop_held(region_plane& region, errc why);
 
 private:
-  std::mutex mutex_;
-  std::set<std::pair<region_plane*, partition_id>> active_; // guarded
+  std::mutex mutex_; // guards the rest
+  std::set<std::pair<region_plane*, partition_id>> active_;
+  std::vector<lost_stream> lost_;
 };
 
 } // namespace troupe

@@ -8,6 +8,8 @@
 
 namespace troupe {
 
+inline constexpr auto owner_lost_text = "the owner was lost before it answered";
+
 /// Performs the decisions of one `partition_slot`, under the slot's lock.
 struct slot_env {
   slot_driver& slots;
@@ -80,6 +82,7 @@ struct slot_env {
   void lost(node_id owner, epoch e, std::uint64_t count) {
     slots.node.counters().unknown.add(count);
     region.count_lost(errc::outcome_unknown, count);
+    slots.note_lost({&at, owner, e});
     fail_requests([&](const open_request& one) {
       return one.owner == owner && one.epoch <= e;
     });
@@ -87,7 +90,7 @@ struct slot_env {
   template <class Which>
   void fail_requests(Which which) {
     at.requests.take_if(which, [&](open_request&& one) {
-      fail_request(std::move(one), "the owner was lost before it answered");
+      fail_request(std::move(one), owner_lost_text);
     });
   }
   void fail_request(open_request&& one, const char* why) {

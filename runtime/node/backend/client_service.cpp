@@ -287,10 +287,10 @@ failure client_service::ask_actor(const std::string& region,
     node_.actors->asks().start(std::move(request));
     return {};
   }
-  messages_.ask(region, request.key, std::move(message), request.timeout,
+  messages_.ask(region, request.key, {type, request.payload}, request.timeout,
                 std::move(request.trace),
-                [this, hides_exceptions, done = std::move(request.done)](
-                    const traced_answer& answer, const auto&) {
+                [this, hides_exceptions,
+                 done = std::move(request.done)](const traced_answer& answer) {
                   complete_ask(answer, system_, hides_exceptions, done);
                 });
   return {};

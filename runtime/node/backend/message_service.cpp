@@ -79,7 +79,7 @@ errc result_of(const caf::message& content) {
 // A message that has not begun is counted when it is dropped.
 void abandon(data_plane& plane, const open_asks::ask& request,
              std::string why) {
-  plane.stopwatches().stop(stopwatch_id(request.who, caf::make_message_id(1)));
+  plane.stopwatches().stop(stopwatch_id(*request.who, caf::make_message_id(1)));
   if (auto* region = plane.find(request.region);
       region && request.sink().has_begun())
     region->meter->count_errors(errc::outcome_unknown);
@@ -119,32 +119,38 @@ bool message_service::is_singleton(const std::string& region) {
 }
 
 errc message_service::accept(const std::string& region,
-                             const http::target& target,
-                             std::unique_ptr<google::protobuf::Message> message,
+                             const http::target& target, encoded message,
                              time_limit limit, caf::strong_actor_ptr sink) {
   auto* plane = view_.plane().find(region);
   if (!plane)
     return errc::unknown_region;
   auto* named = std::get_if<std::string>(&target);
   auto mid = sink ? caf::make_message_id(1) : caf::make_message_id();
-  auto element = make_payload_element(
-      std::move(sink), mid, named ? *named : std::string{}, std::move(message));
-  return view_.plane().sender().accept_at(*plane, aimed_at(plane, target),
-                                          std::move(element), nullptr, limit);
+  return view_.plane().sender().accept_at(
+      *plane, aimed_at(plane, target),
+      typed_message{named ? std::string_view{*named} : "", message.type,
+                    message.bytes, std::move(sink), mid, limit},
+      nullptr);
+}
+
+std::vector<std::string>
+message_service::path_of(const traced_answer& answer) const {
+  std::vector<std::string> names;
+  for (auto id : answer.path)
+    names.push_back(node_.map.name_of(node_id{id}));
+  return names;
 }
 
 void message_service::ask(const std::string& region, const http::target& target,
-                          std::unique_ptr<google::protobuf::Message> message,
-                          std::chrono::milliseconds timeout,
-                          trace_context trace, traced done) {
+                          encoded message, std::chrono::milliseconds timeout,
+                          trace_context trace, ask_sink::callback done) {
   if (!view_.plane().find(region))
-    return done({caf::make_message(make_error(errc::unknown_region)), {}, {}},
-                {});
+    return done({caf::make_message(make_error(errc::unknown_region)), {}, {}});
   rare<tracing::span> span;
   if (auto* tracer = view_.plane().tracer();
       tracing::is_recorded_at_entry(tracer, trace))
     span = tracing::span{*tracer, trace, tracing::operation::call, region,
-                         message->GetTypeName()};
+                         message.type};
   auto key = asks_.next(boot_now() + timeout);
   auto sink = make_plain_actor<ask_sink>(
       system_, node_.self.copy().node,
@@ -159,16 +165,13 @@ void message_service::ask(const std::string& region, const http::target& target,
                 caf::make_message(make_error(errc::no_quorum, lost->detail));
         if (span)
           span->end(result_of(content));
-        std::vector<std::string> path;
-        for (auto id : answer.path)
-          path.push_back(node_.map.name_of(node_id{id}));
-        done(std::move(answer), std::move(path));
+        done(std::move(answer));
       });
   if (asks_.add(key, {sink, region}))
     node_.actors->tell(coordinator_wake{});
   trace_scope scope{trace};
   // What is refused the sink is told.
-  accept(region, target, std::move(message), {key.first - timeout, key.first},
+  accept(region, target, message, {key.first - timeout, key.first},
          std::move(sink));
 }
 
@@ -239,10 +242,9 @@ void message_service::ping(http::send_request request,
   if (auto lost = cut_off(request.region))
     return done(*lost);
   auto p = aimed_at(view_.plane().find(request.region), request.target);
-  ask(request.region, request.target, std::make_unique<proto::Ping>(),
-      request.timeout, {},
-      [this, region = request.region, p, done](traced_answer answer,
-                                               std::vector<std::string> path) {
+  ask(request.region, request.target,
+      {proto::Ping::descriptor()->full_name(), {}}, request.timeout, {},
+      [this, region = request.region, p, done](traced_answer answer) {
         auto& content = answer.content;
         if (content.match_elements<caf::error>()) {
           auto& err = content.get_as<caf::error>(0);
@@ -251,6 +253,7 @@ void message_service::ping(http::send_request request,
         }
         http::ping_reply out;
         out.partition = p;
+        auto path = path_of(answer);
         out.node = path.empty() ? "" : path.back();
         out.epoch = answer.at;
         out.hops = static_cast<std::uint32_t>(path.size());
@@ -264,18 +267,16 @@ void message_service::send(http::send_request request,
   if (auto* entity = entity_type_of(request.region))
     return call_entity(*entity, entities::item_kind::call, std::move(request),
                        std::move(done));
-  auto* type = find_message_type(request.type);
-  if (!type)
+  if (!find_message_type(request.type))
     return done(http::api_error{http::api_errc::unknown_type,
                                 "no message type '" + request.type + "'"});
-  std::unique_ptr<google::protobuf::Message> message{type->New()};
-  (void)message->ParseFromString(request.payload);
+  encoded message{request.type, request.payload};
   if (auto lost = refuse_if_cut_off(request.region))
     return done(*lost);
   auto p = aimed_at(view_.plane().find(request.region), request.target);
   if (request.mode == http::send_mode::tell) {
     trace_scope scope{request.trace};
-    auto why = accept(request.region, request.target, std::move(message));
+    auto why = accept(request.region, request.target, message);
     if (why != errc::none)
       return done(explained({to_api(why), "the message is not accepted: "
                                               + std::string{to_string(why)}},
@@ -284,10 +285,9 @@ void message_service::send(http::send_request request,
     out.partition = p;
     return done(std::move(out));
   }
-  ask(request.region, request.target, std::move(message), request.timeout,
+  ask(request.region, request.target, message, request.timeout,
       std::move(request.trace),
-      [this, region = request.region, p, done](traced_answer answer,
-                                               std::vector<std::string> path) {
+      [this, region = request.region, p, done](traced_answer answer) {
         auto& content = answer.content;
         if (content.match_elements<caf::error>()) {
           auto& err = content.get_as<caf::error>(0);
@@ -297,6 +297,7 @@ void message_service::send(http::send_request request,
         http::send_reply out;
         out.partition = p;
         out.epoch = answer.at;
+        auto path = path_of(answer);
         out.node = path.empty() ? "" : path.back();
         out.path = std::move(path);
         bool is_large =

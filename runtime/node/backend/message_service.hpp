@@ -36,10 +36,14 @@ public:
   const entities::entity_type* entity_type_of(const std::string& region);
   /// Counts the message as an error if it is refused.
   std::optional<http::api_error> refuse_if_cut_off(const std::string& region);
-  using traced = std::function<void(traced_answer, std::vector<std::string>)>;
+  /// An encoded protobuf message.
+  struct encoded {
+    std::string_view type;
+    std::string_view bytes;
+  };
   void ask(const std::string& region, const http::target& target,
-           std::unique_ptr<google::protobuf::Message> message,
-           std::chrono::milliseconds timeout, trace_context trace, traced done);
+           encoded message, std::chrono::milliseconds timeout,
+           trace_context trace, ask_sink::callback done);
 
 private:
   /// A region that runs without a lease still takes messages.
@@ -47,8 +51,9 @@ private:
   void answer_if_cut_off();
   /// Tells why the router does not take the message.
   errc accept(const std::string& region, const http::target& target,
-              std::unique_ptr<google::protobuf::Message> message,
-              time_limit limit = {}, caf::strong_actor_ptr sink = nullptr);
+              encoded message, time_limit limit = {},
+              caf::strong_actor_ptr sink = nullptr);
+  std::vector<std::string> path_of(const traced_answer& answer) const;
   void call_entity(const entities::entity_type& type, entities::item_kind kind,
                    http::send_request request,
                    http::callback<http::send_reply> done);

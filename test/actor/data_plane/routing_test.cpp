@@ -364,6 +364,13 @@ TEST_CASE("routing: [R-21] malformed frames are counted and harm nothing",
   frame[0] = static_cast<char>(bytes.size());
   plane.receive(node_id{2}, incarnation{1}, frame_kind::message, frame + bytes);
   CHECK(plane.malformed() == before + 19);
+  std::string record{
+      head_of(message_record{.region = 1, .epoch = 5, .request = ~0ull})};
+  for (auto& [kind, broken] : {std::pair{frame_kind::messages, record},
+                               {frame_kind::messages, record.substr(1)},
+                               {frame_kind::answers, record.substr(30)}})
+    plane.receive(node_id{2}, incarnation{1}, kind, broken);
+  CHECK(plane.malformed() == before + 22);
   w.ask(2, std::string{"k"}, 1);
   w.run();
   CHECK(w.answers == lines{"2"});

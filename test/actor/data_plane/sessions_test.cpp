@@ -194,3 +194,47 @@ TEST_CASE("sessions: an owner that has only forgotten one is reached again",
   CHECK(log == lines{"5:1", "5:2"});
   CHECK(w.answers == lines{"error outcome_unknown", "2"});
 }
+
+TEST_CASE("sessions: an earlier level gets its own frames, and all keep their "
+          "order when they come back",
+          "[actor][session]") {
+  world w{2};
+  lines log;
+  w.place(1, epoch{5}, recorder(log));
+  auto& wire = w.wire[{node_id{2}, node_id{1}}];
+  for (int i = 1; i <= 4; ++i) {
+    w.on(2).plane->set_level(i <= 2 ? map_level_oldest : map_level_newest);
+    w.tell(2, std::string{"k"}, i);
+    w.run_actors();
+    REQUIRE(wire.back().kind
+            == (i <= 2 ? frame_kind::message : frame_kind::messages));
+  }
+  wire[2].bytes += wire.back().bytes;
+  wire.pop_back();
+  SECTION("delivered") {
+    w.run();
+    CHECK(log == lines{"5:1", "5:2", "5:3", "5:4"});
+  }
+  SECTION("not taken") {
+    w.goodbye(1, 2);
+    w.place(2, epoch{9}, recorder(log));
+    w.run();
+    CHECK(log == lines{"9:1", "9:2", "9:3", "9:4"});
+  }
+}
+
+TEST_CASE("sessions: an owner at an earlier level answers with that level's "
+          "frame",
+          "[actor][session]") {
+  world w{2};
+  lines log;
+  w.place(1, epoch{5}, recorder(log));
+  w.on(1).plane->set_level(map_level_oldest);
+  w.ask(2, std::string{"k"}, 1);
+  w.run_actors();
+  w.deliver_one(2, 1);
+  w.run_actors();
+  CHECK(w.wire[{node_id{1}, node_id{2}}].back().kind == frame_kind::answer);
+  w.run();
+  CHECK(w.answers.size() == 1);
+}

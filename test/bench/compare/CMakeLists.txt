@@ -39,7 +39,7 @@ if(NOT TROUPE_SANITIZE) # the one row that takes no times
     PASS_REGULAR_EXPRESSION "idle: KiB . [0-9]")
   long_only(compare_reports)
 endif()
-troupe_peer(typed troupe::troupe)
+troupe_peer(typed troupe::troupe troupe_client)
 troupe_peer(entities bench_envelope troupe_entities)
 troupe_peer(asio bench_envelope Boost::headers)
 troupe_peer(least bench_envelope troupe_payload Boost::headers)

@@ -7,7 +7,7 @@ from concurrent.futures import ProcessPoolExecutor
 from statistics import median
 
 from rows import BUSY, ROWS
-from systems import Entities, Failure, Stage, Troupe
+from systems import Entities, Failure, Stage, Troupe, Typed
 
 
 def cpu_of_a_message(program, row, seconds):
@@ -26,7 +26,7 @@ def ratio(builds, row, seconds):
 
 
 def print_ratios(wanted):
-    kind = Entities if wanted.systems == ["entities"] else Troupe
+    kind = {"entities": Entities, "typed": Typed}.get(wanted.systems[0], Troupe)
     builds = kind(wanted.build), kind(wanted.against)
     for one in builds:
         if one.missing():

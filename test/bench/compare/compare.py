@@ -73,13 +73,13 @@ def use_jemalloc():
 
 
 @contextlib.contextmanager
-def busy_neighbour(wanted):
-    loop = wanted and subprocess.Popen([sys.executable, "-c",
-                                        "while True: pass"])
+def busy_neighbours(wanted):
+    loops = [subprocess.Popen([sys.executable, "-c", "while True: pass"])
+             for _ in range(2 if wanted else 0)]
     try:
         yield
     finally:
-        if loop:
+        for loop in loops:
             loop.kill()
             loop.wait()
 
@@ -96,7 +96,7 @@ def measure(wanted, systems, scratch, runs):
                     continue
                 with (Stage(scratch, wanted.seconds,
                             wanted.idle_partitions) as stage,
-                      busy_neighbour(row.endswith(BUSY))):
+                      busy_neighbours(row.endswith(BUSY))):
                     found = x.measure(kind, stage)
                 runs += [{"round": i, "row": row, "system": name, **figures}
                          for name, figures in found.items()]

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-BUSY = "-busy"  # the same row beside an endless loop
+BUSY = "-busy"  # the same row beside two endless loops
 
 
 @dataclass
@@ -44,14 +44,32 @@ ROWS = {
     "entry": request(
         "requests through an entry node, 1,024 outstanding", 1024),
     "http": request("requests over HTTP, 64 outstanding", 64),
+    "request-64": request("requests to 64 partitions", 1024, partitions=64),
+    "request-1-partition": request("requests to 1 partition", 1024, partitions=1),
+    "request-16384": request(
+        "requests to 16,384 partitions", 1024, partitions=16_384),
+    "request-hot": request("requests to one key", 1024, hot=1),
+    "request-16b": request("requests and answers of 16 bytes", 1024, payload=16),
+    "request-1m": request(
+        "requests and answers of 1 MiB, 8 outstanding", 8, payload=KIB * KIB),
+    "request-nested": request("nested messages of 100 bytes", 1024, nested=1),
+    "from-actors": request("asks from 64 actors", 1024, **{"from": "actors"}),
+    "from-handlers": request(
+        "asks that 1,024 handlers await", 1024, **{"from": "handlers"}),
+    "from-all": request("ask_all, 2 outstanding", 2, **{"from": "all"}),
+    "from-local": request("asks to this node", 1024, **{"from": "local"}),
+    "from-client": request("asks from a C++ client", 1024, **{"from": "client"}),
     "idle": Row("memory of an idle partition, actor or process"),
     "half-load": Row("requests at half of what is possible"),
 }
 for name in ("one-way", "request-1024"):
-    ROWS[name + BUSY] = Row(f"{name}, beside an endless loop of another program",
+    ROWS[name + BUSY] = Row(f"{name}, beside two endless loops",
                             ROWS[name].what, ROWS[name].options)
 
 BASIC = ("one-way", "request-1024", "request-1")
 LARGE = ("one-way-1k", "one-way-64k", "request-1k", "request-64k")
 PARTITIONS = ("one-way-16", "one-way-10000")
 NODES = ("one-way-10-nodes", "request-10-nodes")
+TYPED = tuple(x for x in ROWS if x.startswith("from-")) + (
+    "request-64", "request-1-partition", "request-16384", "request-hot",
+    "request-16b", "request-1m", "request-nested")

@@ -16,7 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(HERE, "..", "raft_peers"))
 
 from process import Failure, Process, free_ports, say, wait_for  # noqa: E402
-from rows import BASIC, LARGE, NODES, PARTITIONS, ROWS
+from rows import BASIC, LARGE, NODES, PARTITIONS, ROWS, TYPED
 
 
 def stolen_seconds():
@@ -206,6 +206,7 @@ class Encrypted(Troupe):
 
     def __init__(self, build):
         self.path = f"{build}/test/bench/compare/bench_compare_troupe"
+        self.certifier = self.path
 
     def measure(self, row, stage):
         self.prepare(stage)
@@ -213,7 +214,7 @@ class Encrypted(Troupe):
 
     def prepare(self, stage):
         self.certs = {"certs": stage.scratch}
-        subprocess.run([self.path, "certs", "--to", stage.scratch], check=True)
+        subprocess.run([self.certifier, "certs", "--to", stage.scratch], check=True)
 
     def options(self, row):
         return super().options(row) | self.certs
@@ -281,10 +282,28 @@ class Asio(Program):
     rows = Program.rows + PARTITIONS + ("entry",)
 
 
-class Typed(Program):
+class Typed(Troupe):
     name = "typed"
-    rows = tuple(x for x in BASIC if ROWS[x].what == "request")
-    join = "--join"
+    rows = BASIC + LARGE + NODES + TYPED + ("http",)
+
+    def measure(self, row, stage):
+        options = flags(self.options(row))
+        if row == "from-local":
+            return {self.name: stage.load(self.path, "request", *options)}
+        if row == "from-client":
+            _, http = stage.serve(self.path, "serve", "--http", 1)
+            return {self.name: stage.load(self.path, "request", *options,
+                                          self.join, http)}
+        return super().measure(row, stage)
+
+
+class TypedEncrypted(Encrypted):
+    name = "typed-tls"
+    rows = BASIC
+
+    def __init__(self, build):
+        super().__init__(build)
+        self.path = self.path.removesuffix("troupe") + "typed"
 
 
 class Entities(Program):
@@ -426,5 +445,5 @@ class Erlang:
         return {self.name: stage.figures(client)}
 
 
-SYSTEMS = [Troupe, Encrypted, Typed, Entities, Asio, Least, Grpc, Nats, Redis,
-           Zeromq, Nanomsg, Caf, Erlang]
+SYSTEMS = [Troupe, Encrypted, Typed, TypedEncrypted, Entities, Asio, Least, Grpc,
+           Nats, Redis, Zeromq, Nanomsg, Caf, Erlang]

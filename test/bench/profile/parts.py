@@ -11,7 +11,7 @@ PARTS = [(part, re.compile(pattern)) for part, pattern in [
                   r"|write_message|frame_head|::ByteSizeLong|_InternalSerialize"
                   r"|Serialize|AppendToString|send_answer"),
     ("decode", r"decode_payload|decode_message|decoder::|values_to_"
-               r"|payload_value|read_message|read_answer|_InternalParse"
+               r"|payload_value|read_message|take_record|_InternalParse"
                r"|ParsePartial|ParseFrom|find_message_type|take_text"),
     ("link write", r"link::outbox|peer_link::(send|pump|on_writable)"
                    r"|link::connection::(pump|write|on_written)"

@@ -94,7 +94,7 @@ public:
   /// Runs without faults for that time.
   void run_for(std::chrono::milliseconds span);
 
-  /// As a node's `partition_requester`: `done` runs once, after 10 s at most.
+  /// As a node's `open_requests`: `done` runs once, after 10 s at most.
   void request(troupe::partition_id partition,
                troupe::entities::request_kind kind, std::string bytes,
                troupe::entities::completion done);

@@ -26,6 +26,23 @@ settings limits() {
   return x;
 }
 
+/// Payloads by their order.
+using frames = std::array<std::vector<std::string>, 3>;
+
+// Its frames have records: an order, a payload and ';'. Any other kind is the
+// order of its one payload.
+constexpr std::uint8_t records_kind = 9;
+
+void add_frame(std::uint8_t kind, std::string_view payload, frames& to) {
+  if (kind != records_kind)
+    return void(to[kind].emplace_back(payload));
+  for (std::size_t end = 0; !payload.empty(); payload.remove_prefix(end + 1)) {
+    end = payload.find(';');
+    REQUIRE(end != payload.npos);
+    to.at(payload[0]).emplace_back(payload.substr(1, end - 1));
+  }
+}
+
 struct end {
   end(std::uint64_t id, const settings& x)
       : what(x), out(what), in(what), reader(what.read_buffer_bytes) {
@@ -69,9 +86,12 @@ struct end {
   }
 
   void send(const std::string& payload, std::uint8_t order = 0) {
-    std::string_view parts[] = {payload};
-    REQUIRE(out.append({frame_class::data, order, frame_order{order}, parts})
-            == send_result::accepted);
+    auto record = static_cast<char>(order) + payload + ';';
+    std::string_view parts[] = {joins ? record : payload};
+    outgoing_frame frame{frame_class::data, joins ? records_kind : order,
+                         frame_order{order}, parts};
+    frame.joins = joins;
+    REQUIRE(out.append(frame) == send_result::accepted);
     sent[order].push_back(payload);
   }
 
@@ -103,9 +123,9 @@ struct end {
           REQUIRE(out.acknowledge(x.header.number));
           continue;
         }
-        REQUIRE(!in.take(
-            x, [&](lane, std::uint8_t order, std::string_view payload) {
-              taken[order].emplace_back(payload);
+        REQUIRE(
+            !in.take(x, [&](lane, std::uint8_t kind, std::string_view payload) {
+              add_frame(kind, payload, taken);
             }));
       }
     }
@@ -120,10 +140,9 @@ struct end {
   incarnation known;
   frame_reader reader;
   bool sums = false;
+  bool joins = false;
   std::uint64_t counter = 0; // sessions and dials of this process
   std::string wire;          // written, not yet read by the other
-  // By their order.
-  using frames = std::array<std::vector<std::string>, 3>;
   frames sent, taken;
 };
 
@@ -147,7 +166,7 @@ struct pair {
     REQUIRE(from.out.acknowledge(to.in.received()));
     auto all = to.taken;
     for (auto& x : from.out.untaken())
-      all[x.kind].push_back(x.payload);
+      add_frame(x.kind, x.payload, all);
     REQUIRE(all == from.sent);
   }
 
@@ -299,10 +318,13 @@ TEST_CASE("model: many small frames at once fill several blocks",
           "[unit][link]") {
   pair x{settings{}};
   x.a.sums = x.b.sums = true;
+  x.a.joins = GENERATE(false, true);
   x.dial(x.a, x.b, pair::fate::done);
-  for (int i = 0; i < 20000; ++i)
+  for (int i = 0; i < 50000; ++i)
     x.a.send(std::to_string(i));
   x.heal();
+  CHECK((x.a.out.count().data_frames < 100) == x.a.joins);
+  CHECK(x.a.out.count().data_frames == x.b.in.count().data_frames);
 }
 
 TEST_CASE("model: random cuts, lost handshakes and restarts [R-20]",
@@ -320,6 +342,7 @@ TEST_CASE("model: random cuts, lost handshakes and restarts [R-20]",
     switch (engine() % 8) {
     case 0:
     case 1:
+      from.joins = seed % 2 == 0 && !one_in(5);
       from.send(std::to_string(step)
                     + std::string(one_in(20) ? 150000 : engine() % 300, 'x'),
                 engine() % 3);
