@@ -37,8 +37,10 @@ TEST_CASE(
   slow->reads = false;
   for (int i = 0; i < 60; ++i) {
     c.send(beat(10, 10'000)).value();
-    if (i == 30)
+    if (i == 30) {
       c.region.move(0u, c.node(2));
+      c.settle(); // local asks take no time, and could fill the queue at once
+    }
   }
   c.check_complete(*fast);
   CHECK(fast->gaps == 0);
