@@ -346,7 +346,7 @@ void effect_runner::run_effect(const item& next, const outgoing& entry) {
                   : plane_.blocklist().blocks_current())
       throw std::runtime_error{blocked_message_text};
     source.add_result({entry.number, outbox_link::effect_result::succeeded,
-                       declared->result_type,
+                       std::string{declared->result_type},
                        (*function)(current, entry.payload)});
   } catch (...) {
     if (span)
@@ -376,7 +376,8 @@ void effect_runner::run_call(const item& next, const outgoing& entry,
     if (result.code != errc::none && result.code != errc::rejected)
       return done(make_error(result.code, std::string{result.bytes}));
     source->add_result({number, outbox_link::effect_result::succeeded,
-                        result.type, std::string{result.bytes}, result.code});
+                        std::string{result.type}, std::string{result.bytes},
+                        result.code});
     done({});
   };
   if (entry.awaited)

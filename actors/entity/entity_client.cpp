@@ -111,7 +111,8 @@ errc entity_client::ask_partition_actor(call&& request) {
                                        .done = std::move(request.done)}](
                        const outcome& result) mutable {
       loop_.post([this, asked = std::move(asked), code = result.code,
-                  type = result.type, bytes = calls::bytes_of(result)] {
+                  type = std::string{result.type},
+                  bytes = calls::bytes_of(result)] {
         complete(asked, {code, type, bytes});
       });
     };

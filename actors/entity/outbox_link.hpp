@@ -27,7 +27,7 @@ public:
   struct effect_result {
     sequence number;
     enum { succeeded, failed, paused } is;
-    std::string_view type{};
+    std::string type{};
     std::string bytes{};    // or the error
     errc code = errc::none; // of a `node_request`
   };
