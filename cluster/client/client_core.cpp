@@ -25,7 +25,7 @@ void client_core::add_call(time now, entities::call&& request, time made_at) {
   route(now, {std::move(request), deadline});
 }
 
-void client_core::route(time now, timed_call call) {
+void client_core::route(time now, timed_call&& call) {
   using kind = single_calls::kind;
   auto& request = call.request;
   auto& region = regions_.find(request.region);

@@ -49,7 +49,7 @@ private:
   entities::moment moment_of(time now) const {
     return {links_.node_time(now), now};
   }
-  void route(time now, timed_call call);
+  void route(time now, timed_call&& call);
   void send_batch(time now, const entities::dispatcher::batch& batch);
   void handle(time now, const open_request& request,
               const v1::Response& response,
