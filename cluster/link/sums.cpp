@@ -1,7 +1,10 @@
 #include <troupe/cluster/link/sums.hpp>
 
-#define XXH_INLINE_ALL
+#ifdef __x86_64__
+#include <xxh_x86dispatch.h> // uses the processor's widest vectors
+#else
 #include <xxhash.h>
+#endif
 
 #include <cstdint>
 
