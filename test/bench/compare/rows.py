@@ -53,6 +53,9 @@ ROWS = {
     "request-1m": request(
         "requests and answers of 1 MiB, 8 outstanding", 8, payload=KIB * KIB),
     "request-nested": request("nested messages of 100 bytes", 1024, nested=1),
+    "request-durable": request(
+        "requests that each store an event on three nodes", 1024, nodes=3,
+        durable=1),
     "from-actors": request("asks from 64 actors", 1024, **{"from": "actors"}),
     "from-handlers": request(
         "asks that 1,024 handlers await", 1024, **{"from": "handlers"}),
@@ -72,4 +75,4 @@ PARTITIONS = ("one-way-16", "one-way-10000")
 NODES = ("one-way-10-nodes", "request-10-nodes")
 TYPED = tuple(x for x in ROWS if x.startswith("from-")) + (
     "request-64", "request-1-partition", "request-16384", "request-hot",
-    "request-16b", "request-1m", "request-nested")
+    "request-16b", "request-1m", "request-nested", "request-durable")

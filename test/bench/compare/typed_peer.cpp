@@ -7,7 +7,9 @@
 // `request` takes --hot 1 (one key), --nested 1, and --from, which is one of:
 // thread, actors, handlers, all (ask_all), local (it hosts the region itself),
 // and client (ADDRESS is that of HTTP). All take --partitions (1000), --payload
-// BYTES (100) and --certs DIRECTORY.
+// BYTES (100), --certs DIRECTORY, and --durable 1 for an event with each ask.
+#include <filesystem>
+
 #include <unistd.h>
 
 #include <google/protobuf/struct.pb.h>
@@ -22,6 +24,7 @@ namespace {
 using namespace compare;
 using google::protobuf::BytesValue;
 using google::protobuf::ListValue;
+using google::protobuf::UInt64Value;
 
 struct echo {
   static constexpr auto name = "bench";
@@ -34,9 +37,25 @@ struct echo_actor : troupe::typed_partition<echo> {
   ListValue on(const std::string&, const ListValue& m) { return m; }
 };
 
+// It is written for the API of 0.3, so that both releases can run it.
+struct durable_actor : troupe::typed_partition<echo, UInt64Value> {
+  using typed_partition::typed_partition;
+  caf::behavior make_behavior() override {
+    on_event([this](const std::string&, const BytesValue&) {
+      state.set_value(state.value() + 1);
+    });
+    return {};
+  }
+  BytesValue on(const std::string& key, const BytesValue& m) {
+    persist(key, m);
+    return {};
+  }
+  ListValue on(const std::string&, const ListValue& m) { return m; }
+};
+
 struct askers {
   static constexpr auto name = "askers";
-  using api = troupe::messages<void(BytesValue)>;
+  using api = troupe::messages<void(BytesValue), void(ListValue)>;
 };
 
 // Each handler awaits one ask after the other.
@@ -48,6 +67,7 @@ struct asking_actor : troupe::typed_partition<askers> {
         times(all.add_recorder()),
         random(number() + 1) {}
 
+  void on(const std::string&, const ListValue&) {}
   troupe::task<void> on(const std::string&, const BytesValue& request) {
     while (!all.over()) {
       auto sent = steady_clock::now();
@@ -123,6 +143,7 @@ void measure_from(const std::string& from, troupe::node& node,
   } else if (from == "all") {
     measure_ask_all(node, args, all, request);
   } else if (from == "handlers") {
+    node.ask_all<askers>(ListValue{}).get().value(); // waits for their start
     for (std::size_t i = 0; i < outstanding; ++i)
       node.tell<askers>(std::to_string(i), request);
     all.run();
@@ -156,6 +177,9 @@ troupe::node_options options_of(const arguments& args) {
     out.join = {join};
   if (args.count("http", 0) != 0)
     out.http = "127.0.0.1:0";
+  if (args.role() == "serve" && args.count("durable", 0) != 0)
+    out.data =
+        std::filesystem::temp_directory_path() / std::to_string(::getpid());
   if (auto certs = args.text("certs"); !certs.empty())
     out.tls = {
         certs + "/cert.pem", certs + "/key.pem", certs + "/ca.pem", {}, {}};
@@ -178,10 +202,15 @@ int main(int argc, char** argv) {
   }
   troupe::node node{options_of(args)};
   troupe::region_options region{.partitions = args.partitions()};
-  if (args.role() == "serve" || from == "local")
-    node.spawn_region<echo_actor>(region);
-  else
+  bool is_durable = args.count("durable", 0) != 0;
+  if (is_durable)
+    region.durability = troupe::durability::replicated;
+  if (args.role() != "serve" && from != "local")
     node.proxy_region<echo>(region);
+  else if (is_durable)
+    node.spawn_region<durable_actor>(region);
+  else
+    node.spawn_region<echo_actor>(region);
   if (args.role() == "request" && from == "handlers")
     node.spawn_region<asking_actor>({.partitions = 64}, &all);
   if (auto why = node.start())
