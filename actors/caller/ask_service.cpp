@@ -166,7 +166,7 @@ errc ask_service::send(region_plane& region, calls::call& request) {
     message.limit = {now, now + request.timeout};
     message.chain = std::move(request.chain);
   }
-  if (request.done && !request.actor)
+  if (request.done && !request.actor) [[likely]]
     return send_with_ticket(region, partition, request, std::move(message));
   caf::execution_unit* context = nullptr;
   if (request.actor) {

@@ -56,7 +56,7 @@ public:
     }
     if (!x.mid.is_response())
       return event_based_actor::consume(x);
-    loop_->on_reply_(x.mid.request_id().integer_value(), x.content());
+    loop_->on_reply_(x.mid.request_id().integer_value(), x);
     return caf::invoke_message_result::consumed;
   }
 

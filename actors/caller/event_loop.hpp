@@ -25,7 +25,7 @@ class event_loop {
 public:
   using task = std::function<void()>;
   using reply_handler =
-      std::function<void(std::uint64_t request, caf::type_erased_tuple& reply)>;
+      std::function<void(std::uint64_t request, caf::mailbox_element& reply)>;
   /// A callback may destroy the loop and its owner, which sets the flag.
   using batch_handler =
       std::function<void(const reply_batch&, const bool& is_destroyed)>;

@@ -40,8 +40,11 @@ open_requests::open_requests(data_plane& plane, response_reader* read)
       loop_(
           plane.system(),
           [this](auto id, auto& response) {
-            if (auto done = take(id))
-              contain([&] { read_(response, done); });
+            auto* wire = exactly<wire_element>(response);
+            if (wire && read_ != complete_with_bytes)
+              complete(id, wire->payload());
+            else if (auto done = take(id))
+              contain([&] { read_(response.content(), done); });
           },
           [this](const reply_batch& replies, const bool& is_destroyed) {
             std::unique_lock guard{mutex_};

@@ -37,7 +37,8 @@ entity_client::entity_client(caf::actor_system& system, data_plane& plane,
     : plane_(plane),
       requests_(requests),
       is_simulated_(is_simulated),
-      loop_(system, [this](auto id, auto& reply) { on_reply(id, reply); }) {
+      loop_(system,
+            [this](auto id, auto& reply) { on_reply(id, reply.content()); }) {
 }
 
 key_layout entity_client::layout_of(std::string_view region) {

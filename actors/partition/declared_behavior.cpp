@@ -48,4 +48,9 @@ bool try_respond(partition& actor, std::string_view type,
       *actor.current_mailbox_element(), type, reply);
 }
 
+void respond(partition& actor, caf::message& response) {
+  partition_runtime::of(actor).mailbox.return_result(
+      *actor.current_mailbox_element(), response);
+}
+
 } // namespace troupe

@@ -50,5 +50,7 @@ private:
 /// CAF instead.
 bool try_respond(partition& actor, std::string_view type,
                  const google::protobuf::Message& reply);
+/// Responds to that message with any result of its handler.
+void respond(partition& actor, caf::message& response);
 
 } // namespace troupe

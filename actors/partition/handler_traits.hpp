@@ -29,12 +29,11 @@ struct handler_traits {
   caf::result<caf::message> (*run)(partition& self, const std::string& key,
                                    const google::protobuf::Message& message,
                                    bool is_routed) = nullptr;
-  /// The same for the current routed message, which is still encoded. Returns
-  /// `caf::skip` if it is malformed. Null unless the handler returns a value
-  /// and is in `api`.
-  caf::result<caf::message> (*run_encoded)(partition& self,
-                                           const std::string& key,
-                                           std::string_view bytes) = nullptr;
+  /// Runs the current routed message, which is still encoded, and responds.
+  /// False: it is malformed. Null unless the handler returns a value and is in
+  /// `api`.
+  bool (*run_encoded)(partition& self, std::string_view key,
+                      std::string_view bytes) = nullptr;
   bool has_empty_reply = false;
 };
 

@@ -111,7 +111,7 @@ TROUPE_IN_PLACE bool lifecycle_driver::may_run(boot_time now) const {
   return self_.region().keep_running || lease_holds(now);
 }
 
-bool lifecycle_driver::may_send() const {
+TROUPE_IN_PLACE bool lifecycle_driver::may_send() const {
   auto& plane = self_.plane();
   return !is_killed_
          && (self_.region().keep_running

@@ -185,7 +185,8 @@ mailbox_adapter::resume(caf::execution_unit* context,
     if (!sorts_skipped() || !skipped().feeds())
       mailbox.fetch_more();
     mailbox.queue().new_round(3, visitor);
-    if (actor_.finalize())
+    if ((!actor_.alive() || actor_.getf(partition::is_cleaned_up_flag))
+        && actor_.finalize())
       return caf::resumable::done;
     bool yields = current.handled >= messages_max;
     if (!yields && !mailbox.empty()) {
@@ -193,7 +194,7 @@ mailbox_adapter::resume(caf::execution_unit* context,
       if (!yields)
         continue;
     }
-    if (current.handled > 0 && !self.life->is_loading())
+    if (current.handled > 0 && has_timeout() && !self.life->is_loading())
       actor_.set_receive_timeout(); // a standby would accumulate timeouts
     if (mailbox.try_block())        // now another thread may run the actor
       return caf::resumable::awaiting_message;
@@ -223,16 +224,16 @@ mailbox_adapter::after_offer(offer before, const caf::mailbox_element& x,
     auto& life = partition_runtime::of(actor_).life;
     if (life.is_cut_off() && !life->is_ending())
       set_aside_routed();
-    actor_.get_urgent_queue().flush_cache();
+    urgent_queue().flush_cache();
   }
   if (result != caf::invoke_message_result::skipped)
-    actor_.get_normal_queue().flush_cache();
+    normal_queue().flush_cache();
 }
 
 skipped_mail& mailbox_adapter::skipped() {
   auto& found = parts().skipped;
   if (!found)
-    found = std::make_unique<skipped_mail>(actor_.get_normal_queue());
+    found = std::make_unique<skipped_mail>(normal_queue());
   return *found;
 }
 
@@ -251,6 +252,12 @@ mailbox_adapter::sort_skipped(const caf::mailbox_element& x,
     skipped().awaits(actor_.awaited_responses_.front().first);
 }
 
+TROUPE_IN_PLACE bool mailbox_adapter::has_timeout() const {
+  auto& behaviors = actor_.bhvr_stack_;
+  return actor_.getf(partition::has_timeout_flag)
+         || (!behaviors.empty() && behaviors.back().timeout().valid());
+}
+
 TROUPE_IN_PLACE bool mailbox_adapter::has_plain_behavior() const {
   return !actor_.bhvr_stack_.empty() && !is_awaiting()
          && !actor_.getf(partition::has_timeout_flag);
@@ -265,8 +272,8 @@ mailbox_adapter::encoded_handler(std::string_view type) const {
 }
 
 void mailbox_adapter::return_result(caf::mailbox_element& x,
-                                    caf::result<caf::message>& result) {
-  result_visitor{actor_, x}.visit(result);
+                                    caf::message& result) {
+  result_visitor{actor_, x}(result);
 }
 
 TROUPE_IN_PLACE caf::invoke_message_result
@@ -344,18 +351,18 @@ void mailbox_adapter::forget_request(caf::message_id request) {
 auto mailbox_adapter::parts() -> rare_parts& {
   if (!parts_)
     parts_ = std::make_unique<rare_parts>(
-        rare_parts{queue::cache_type{actor_.get_normal_queue().policy()}});
+        rare_parts{queue::cache_type{normal_queue().policy()}});
   return *parts_;
 }
 
 bool mailbox_adapter::has_earlier() const {
-  auto& urgent = actor_.get_urgent_queue();
+  auto& urgent = urgent_queue();
   return skipped_count() > 0 || !urgent.empty() || !urgent.cache().empty();
 }
 
 // CAF would offer these again after each message, which takes quadratic time.
 void mailbox_adapter::set_aside_routed() {
-  auto& cache = actor_.get_normal_queue().cache();
+  auto& cache = normal_queue().cache();
   for (auto left = cache.total_task_size(); left > 0;) {
     auto next = cache.next(left);
     auto& to = belongs_to_router(*next) ? parts().set_aside : cache;
@@ -365,11 +372,11 @@ void mailbox_adapter::set_aside_routed() {
 
 void mailbox_adapter::restore_set_aside() {
   if (parts_)
-    actor_.get_normal_queue().cache().prepend(parts_->set_aside);
+    normal_queue().cache().prepend(parts_->set_aside);
 }
 
 void mailbox_adapter::put_back(std::vector<caf::mailbox_element_ptr> earlier) {
-  queue::cache_type routed{actor_.get_normal_queue().policy()};
+  queue::cache_type routed{normal_queue().policy()};
   for (auto& x : earlier)
     if (is_routed(*x))
       routed.push_back(std::move(x));
@@ -393,15 +400,14 @@ void mailbox_adapter::add_returned(caf::mailbox_element& x) {
 
 bool mailbox_adapter::give_back(caf::mailbox_element& x) {
   if (skipped_count() > 0
-      || (x.mid.is_urgent_message()
-          && !actor_.get_urgent_queue().cache().empty()))
+      || (x.mid.is_urgent_message() && !urgent_queue().cache().empty()))
     return false;
   add_returned(x);
   return true;
 }
 
 void mailbox_adapter::give_back_skipped() {
-  auto& urgent = actor_.get_urgent_queue();
+  auto& urgent = urgent_queue();
   urgent.flush_cache();
   for (auto left = urgent.total_task_size(); left > 0; --left)
     if (auto next = urgent.take_front(); is_routed(*next))
@@ -423,8 +429,8 @@ void mailbox_adapter::close(const caf::error& reason) {
     skipped().give_back();
   actor_.mailbox().close();
   restore_set_aside();
-  actor_.get_normal_queue().flush_cache();
-  actor_.get_urgent_queue().flush_cache();
+  normal_queue().flush_cache();
+  urgent_queue().flush_cache();
   // The arguments before the element name its queues.
   auto collect = [&](auto&&... arguments) {
     caf::mailbox_element& x =

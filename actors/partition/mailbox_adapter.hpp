@@ -79,8 +79,7 @@ public:
   /// Null unless that shortcut leads to a handler with a `run_encoded`.
   const handler_traits* encoded_handler(std::string_view type) const;
   /// Responds to `x` with what such a handler has returned.
-  void return_result(caf::mailbox_element& x,
-                     caf::result<caf::message>& result);
+  void return_result(caf::mailbox_element& x, caf::message& result);
   /// For the runtime, which keeps no promise beyond the actor's end.
   caf::response_promise make_promise() {
     return actor_.partition::super::make_response_promise();
@@ -113,7 +112,7 @@ public:
 
   bool empty() const { return actor_.mailbox().empty(); }
   std::size_t skipped_count() const {
-    return actor_.get_normal_queue().cache().total_task_size();
+    return normal_queue().cache().total_task_size();
   }
   /// Skipped or urgent messages are ahead of the current message.
   bool has_earlier() const;
@@ -123,7 +122,7 @@ public:
   void put_back(std::vector<caf::mailbox_element_ptr> earlier);
   /// The same for one that its handler has skipped.
   void keep_skipped(caf::mailbox_element_ptr x) {
-    actor_.get_normal_queue().cache().push_back(std::move(x));
+    normal_queue().cache().push_back(std::move(x));
   }
 
   /// Adds a routed message or a fence to `take_returned`. False: earlier
@@ -144,7 +143,15 @@ private:
     std::shared_ptr<ask_table> asks{};
   };
 
+  // CAF's functions for these two are not inline.
+  auto& urgent_queue() const {
+    return std::get<0>(actor_.mailbox().queue().queues());
+  }
+  queue& normal_queue() const {
+    return std::get<1>(actor_.mailbox().queue().queues());
+  }
   bool sorts_skipped() const { return parts_ && parts_->skipped; }
+  bool has_timeout() const;
   bool has_plain_behavior() const;
   skipped_mail& skipped();
   caf::invoke_message_result complete_ask(caf::mailbox_element& response);

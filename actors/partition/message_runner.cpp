@@ -1,5 +1,6 @@
 #include <troupe/actors/partition/message_runner.hpp>
 
+#include <memory>
 #include <optional>
 #include <typeinfo>
 #include <utility>
@@ -182,9 +183,9 @@ TROUPE_IN_PLACE auto message_runner::run(boot_time task_time) -> result {
   }};
   auto key = is_routed ? key_of(message_) : std::string_view{};
   handled_key.set(key);
-  std::optional<load_sample> measured;
+  std::unique_ptr<load_sample> measured;
   if (self_.sampler.is_due()) [[unlikely]]
-    measured.emplace(
+    measured = std::make_unique<load_sample>(
         self_.sampler, self_.plane().meter(), self_.key(), key,
         self_.region().meter.by_type.of(
             is_routed ? type_of(self_.plane().system(), message_) : ""));
@@ -382,7 +383,6 @@ TROUPE_IN_PLACE auto message_runner::run_routed() -> result {
     if (extra->chain) [[unlikely]]
       scope_->request.chain = extra->chain;
   }
-  origin_ = remote_sender::origin_of(message_.sender).node;
   find_encoded_handler(extra);
   if (!try_untracked())
     track();
@@ -458,6 +458,7 @@ void message_runner::track() {
   scope_->untracked = nullptr;
   is_tracked_ = true;
   had_stages_ = !message_.stages.empty();
+  origin_ = remote_sender::origin_of(message_.sender).node;
   message_.mid = id_;
   if (id_.is_request())
     self_.responses.open.begin(message_.sender, id_,
@@ -496,13 +497,10 @@ TROUPE_IN_PLACE void message_runner::run_encoded() {
   if (self_.plane().blocklist().blocks_current()) [[unlikely]]
     return refuse_blocked();
   auto& wire = static_cast<wire_element&>(message_);
-  auto returned = encoded_handler_->run_encoded(
-      self_.actor(), std::string{wire.key()}, encoded_);
-  if (returned.flag == caf::rt_skip) [[unlikely]] {
+  if (!encoded_handler_->run_encoded(self_.actor(), wire.key(), encoded_))
+      [[unlikely]] {
     begins_ = false;
     refuse_now(*wire.read());
-  } else if (returned.flag != caf::rt_delegated) {
-    self_.mailbox.return_result(message_, returned);
   }
 }
 

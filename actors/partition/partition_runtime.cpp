@@ -106,7 +106,8 @@ replication::event_batch& partition_runtime::events() {
 TROUPE_IN_PLACE void partition_runtime::prefetch_for_run() {
   if (journal_)
     troupe::prefetch(journal_.get(), sizeof *journal_);
-  responses.open.warm();
+  if (!region().api) // most typed handlers run untracked
+    responses.open.warm();
 }
 
 void partition_runtime::forget_hooks() {

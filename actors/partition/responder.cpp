@@ -8,6 +8,7 @@
 #include <troupe/actors/payload/single_protobuf.hpp>
 #include <troupe/actors/plane/addresses/remote_sender.hpp>
 #include <troupe/actors/plane/endpoint/voucher.hpp>
+#include <troupe/actors/plane/message/reply_batch.hpp>
 #include <troupe/actors/plane/message/scratch_bytes.hpp>
 #include <troupe/actors/plane/message/wire_element.hpp>
 #include <troupe/actors/scheduling/home_context.hpp>
@@ -134,7 +135,9 @@ responder::try_return(caf::mailbox_element& request, std::string_view type,
     return false;
   if (!id.is_request())
     return true;
-  if (self_.commands() || !remote_sender::of(request.sender))
+  if (self_.commands()
+      || !(remote_sender::of(request.sender)
+           || reply_batch::is_ticket(id.request_id().integer_value())))
     return false;
   auto bytes = result.ByteSizeLong();
   if (bytes >= bytes_max || !self_.plane().travel().fits(bytes_max))
@@ -156,16 +159,26 @@ TROUPE_IN_PLACE void responder::release(const caf::strong_actor_ptr& caller,
     send(caller, request, payload, has_lease);
 }
 
-void responder::send(const caf::strong_actor_ptr& caller,
-                     caf::message_id request, std::string_view payload,
-                     bool has_lease) {
-  if (!has_lease)
+// The caller is on another node, or else it is an event loop.
+TROUPE_IN_PLACE void responder::send(const caf::strong_actor_ptr& caller,
+                                     caf::message_id request,
+                                     std::string_view payload, bool has_lease) {
+  if (!has_lease) [[unlikely]]
     return send(caf::make_mailbox_element(caller, request, {}, caf::message{}),
                 false, nullptr);
-  self_.plane().counters().answered.add(1);
-  self_.plane().addresses().replies().send_response(
-      *remote_sender::of(caller), request.request_id().integer_value(),
-      self_.epoch(), payload, self_.region().name);
+  auto& plane = self_.plane();
+  if (auto* remote = remote_sender::of(caller)) [[likely]] {
+    plane.counters().answered.add(1);
+    plane.addresses().replies().send_response(
+        *remote, request.request_id().integer_value(), self_.epoch(), payload,
+        self_.region().name);
+    return;
+  }
+  auto response = wire_element::make(plane.system(), std::nullopt, payload);
+  response->sender = caller;
+  response->mid = request;
+  send(std::move(response), true,
+       handling_now() == &self_ ? self_.actor().context() : nullptr);
 }
 
 void responder::send(caf::mailbox_element_ptr response, bool has_lease,

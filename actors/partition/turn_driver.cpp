@@ -316,7 +316,7 @@ void turn_driver::begin_wait(suspended_handler& handler, std::string_view key,
 
 // A callback can outlast the ask that has led to it, as after a timeout.
 bool turn_driver::defers(turn_id turn, caf::mailbox_element& response) {
-  if (!table_.is_waiting(turn) || !table_.has_lent_turn(turn))
+  if (!table_.has_lent_turn(turn))
     return false;
   deferred_[turn].push_back(take_element(response));
   return true;

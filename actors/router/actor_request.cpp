@@ -13,6 +13,7 @@
 #include <troupe/actors/plane/message/handling.hpp>
 #include <troupe/actors/plane/message/request_scope.hpp>
 #include <troupe/actors/plane/message/trace_scope.hpp>
+#include <troupe/actors/scheduling/run_queue.hpp>
 #include <troupe/cluster/text.hpp>
 
 namespace troupe {
@@ -49,6 +50,8 @@ public:
                                              asked_at, asked_key);
     if (auto* scope = request_scope::current())
       scope->request = resume_request(owner.get());
+    else // a partition counts its messages itself
+      run_queue::handled(1);
     suspended_handler::scope resumed{owner.get()};
     if (owner)
       owner->before_resume();

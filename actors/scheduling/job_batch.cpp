@@ -34,6 +34,7 @@ constexpr std::size_t few_jobs = 4;
 constexpr std::size_t sequels_max = 16;
 
 constexpr std::chrono::steady_clock::time_point not_yet{};
+constexpr auto any_number = std::numeric_limits<std::size_t>::max();
 
 // A blocking actor that a job has begun keeps its context, in another thread.
 thread_local job_batch* runs_here = nullptr;
@@ -44,8 +45,17 @@ thread_local job_batch* runs_here = nullptr;
 // other one belongs to whoever sends so much.
 std::size_t job_batch::default_max() {
   constexpr std::size_t few = 64;
-  return usable_processors() > 2 ? few
-                                 : std::numeric_limits<std::size_t>::max();
+  return usable_processors() > 2 ? few : any_number;
+}
+
+// A large batch of quick messages is not slow. Without a free processor, the
+// workers would take twice as long for it.
+std::chrono::nanoseconds job_batch::expected_time() const {
+  constexpr std::chrono::microseconds quick_message{10};
+  constexpr std::uint64_t counted_max = 500;
+  return jobs_max_ == any_number
+             ? quick_message * std::min(recent_messages_, counted_max)
+             : std::chrono::nanoseconds{};
 }
 
 void job_batch::runner::exec_later(caf::resumable* job) {
@@ -183,6 +193,7 @@ void job_batch::run() {
   CAF_SET_LOGGER_SYS(&system());
   after_messages::begin();
   runs_here = this;
+  auto handled_before = run_queue::handled_here();
   sequels_left_ = jobs_.size() <= few_jobs ? sequels_max : 0;
   for (;;) {
     auto i = begun_.fetch_add(1, std::memory_order_relaxed);
@@ -190,8 +201,8 @@ void job_batch::run() {
       break;
     if (i % jobs_each == 0)
       after_messages::through();
-    if (i + 1 < jobs_.size())
-      warm_job(jobs_[i + 1]);
+    if (i + 2 < jobs_.size())
+      warm_job(jobs_[i + 2]);
     resume(jobs_[i]);
   }
   sequels_left_ = 0;
@@ -199,6 +210,8 @@ void job_batch::run() {
     resume(job);
   after_messages::end();
   runs_here = nullptr;
+  recent_messages_ = std::max(run_queue::handled_here() - handled_before,
+                              recent_messages_ * 7 / 8);
   if (std::exchange(caused_, 0) > 1)
     put({});
   if (auto at = handed_over_.load();

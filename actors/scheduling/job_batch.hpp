@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <mutex>
 #include <span>
@@ -49,6 +50,8 @@ public:
   void run() override;
   void hand_over() override;
   bool continues() override;
+  /// Zero if the workers have processors of their own.
+  std::chrono::nanoseconds expected_time() const override;
 
   /// The batch that this thread runs, if any.
   static job_batch* current();
@@ -97,6 +100,7 @@ private:
   std::size_t pause_ = 0;      // how many those were, less one for each since
   std::size_t sequels_left_ = 0;
   std::size_t jobs_since_offer_ = 0;
+  std::uint64_t recent_messages_ = 0; // a decaying maximum of the batches
 
   std::mutex mutex_;                     // guards the rest
   std::vector<caf::resumable*> sequels_; // see `follow_current`

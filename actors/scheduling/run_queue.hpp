@@ -104,6 +104,8 @@ public:
 
   /// The job that this thread runs has handled so many messages.
   static void handled(std::size_t messages) { messages_ += messages; }
+  /// The sum of those in this thread.
+  static std::uint64_t handled_here() { return messages_; }
 
   void put(caf::resumable* job) { put({&job, 1}); }
   void put(std::span<caf::resumable* const> jobs);

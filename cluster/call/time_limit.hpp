@@ -39,6 +39,8 @@ struct time_limit {
   errc check_start(boot_time now, boot_time cost) const {
     if (now >= deadline)
       return errc::expired;
+    if (cost == boot_time{0} && !is_delayed(now)) [[likely]]
+      return errc::none;
     auto needed = cost + margin();
     return deadline - now < needed && needed < span() ? errc::overloaded
                                                       : errc::none;

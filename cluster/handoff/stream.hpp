@@ -90,9 +90,10 @@ public:
   template <class Room, class Send>
   bool try_send(Room room, Send send) {
     if (stops_ || state_ != state::open || !room(under_way_, bytes_))
+        [[unlikely]]
       return false;
     auto bytes = send(owner_, epoch_);
-    if (bytes == 0)
+    if (bytes == 0) [[unlikely]]
       return false;
     ++under_way_;
     taken_ = true;

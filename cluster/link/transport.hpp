@@ -36,6 +36,10 @@ public:
   /// not been begun yet. Called while it runs, or just after its end.
   virtual void hand_over() = 0;
 
+  /// The time that `run` is likely to need for work that is quick in itself.
+  /// `hand_over` comes that much later.
+  virtual std::chrono::nanoseconds expected_time() const { return {}; }
+
   /// After `run`: true asks for another, once the frames so far have left.
   virtual bool continues() { return false; }
 };

@@ -176,6 +176,7 @@ void turn_table::begin_wait(turn_id turn, const turn_request& request,
     TROUPE_ASSERT(holders.empty()
                       || request.chain.contains(holders.back().turn),
                   "[INV-TURN-1] a handler has started out of turn");
+    lent_ += holders.empty() ? 0 : 1;
     holders.push_back({turn});
   }
   key->second.waits.insert(now);
@@ -192,6 +193,7 @@ void turn_table::end_wait(turn_id turn) {
       found != key.holders.end()) {
     auto callbacks = std::move(found->callbacks);
     key.holders.erase(found);
+    lent_ -= key.holders.empty() ? 0 : 1;
     for (auto number : callbacks)
       lane_for(key, queued_.at(number).request).insert(number);
   }
@@ -201,6 +203,8 @@ void turn_table::end_wait(turn_id turn) {
 }
 
 bool turn_table::has_lent_turn(turn_id turn) const {
+  if (lent_ == 0 || !is_waiting(turn))
+    return false;
   auto& holders = waiting_.at(turn).key->second.holders;
   return std::ranges::contains(holders, turn, &holder::turn)
          && holders.back().turn != turn;

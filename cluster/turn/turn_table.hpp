@@ -193,6 +193,7 @@ private:
   key_map keys_;
   std::map<sequence, queued_message> queued_;
   std::map<turn_id, waiting_handler> waiting_;
+  std::size_t lent_ = 0; // the holders that are not the last of their key
   std::deque<key_entry> ready_;
   std::set<std::pair<boot_time, sequence>> late_; // when each is refused
   std::map<node_id, queue_load> loads_;

@@ -25,7 +25,10 @@ public:
   pending_ask<reply_of<R, M>> ask(std::string_view key,
                                   const M& message) const {
     auto [port, actor] = origin();
-    return {port, make_ask<R, receiver::partition_actor>(key, message, actor)};
+    return {port, [&] {
+              return make_ask<R, receiver::partition_actor>(key, message,
+                                                            actor);
+            }};
   }
   /// The same for a singleton.
   template <class R, class M>

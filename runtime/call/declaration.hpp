@@ -164,7 +164,9 @@ struct declaration<R, messages<Signatures...>> {
 };
 
 /// Stands for the key that a singleton and `ask_all` do not have.
-struct no_key {};
+struct no_key {
+  explicit operator std::string() const { return {}; }
+};
 
 template <class R, receiver To, class Key, class M>
 call make_ask(const Key& key, const M& message, void* actor) {
@@ -181,14 +183,13 @@ call make_ask(const Key& key, const M& message, void* actor) {
                          "that they can cross the network");
   static_assert(has_right_key,
                 "a singleton takes no key, and any other region needs one");
-  call request{.region = R::name, .to = To, .actor = actor};
-  if constexpr (has_key)
-    request.key = key;
-  else if constexpr (To == receiver::partition_actor)
+  call request{
+      .region = R::name, .key = std::string(key), .to = To, .actor = actor};
+  if constexpr (!has_key && To == receiver::partition_actor)
     request.partition = 0;
   if constexpr (can_ask<R, M>) {
     request.type = name_of<M>();
-    (void)message.SerializePartialToString(&request.payload);
+    encode_into(message, request.payload);
   }
   return request;
 }

@@ -2,13 +2,16 @@
 
 #include <atomic>
 #include <chrono>
+#include <concepts>
 #include <coroutine>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -82,6 +85,16 @@ void start_into(Call& call, Result& slot, const Arrive& arrive) {
   });
 }
 
+/// `Call` is a `pending_call`, or a `std::reference_wrapper` of one.
+template <class Result, class Call>
+auto await_one(Call call) {
+  return await_calls<Result>(
+      1, [call = std::move(call)](auto& result, auto arrive) mutable {
+        start_into<std::remove_reference_t<std::unwrap_reference_t<Call>>>(
+            call, result, arrive);
+      });
+}
+
 } // namespace calls
 
 /// A call that is not sent yet. `get`, `then` or `co_await` sends it.
@@ -91,6 +104,10 @@ pending_call {
 public:
   pending_call(calls::call_port & port, calls::call && request)
       : port_(&port), request_(std::move(request)) {
+  }
+  /// The same without moving the request, which is large.
+  pending_call(calls::call_port & port, std::invocable auto make_request)
+      : port_(&port), request_(make_request()) {
   }
 
   /// For 24 hours, a call with the same entity, message type and key gets the
@@ -164,10 +181,7 @@ public:
   }
 
   auto operator co_await()&& {
-    return calls::await_calls<reply<T>>(
-        1, [call = std::move(*this)](auto& result, auto arrive) mutable {
-          calls::start_into(call, result, arrive);
-        });
+    return calls::await_one<reply<T>>(std::move(*this));
   }
 
 private:

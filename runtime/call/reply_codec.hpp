@@ -33,6 +33,8 @@ std::string_view name_of() {
   }
 }
 
+/// Throws `std::length_error` from 2 GiB on, which protobuf cannot encode.
+void encode_into(const google::protobuf::Message& message, std::string& to);
 /// Keeps unknown fields. Throws if the bytes are not such a message.
 void decode(std::string_view bytes, google::protobuf::Message& to);
 bool try_decode(std::string_view bytes, google::protobuf::Message& to);

@@ -2,6 +2,7 @@
 
 #include <coroutine>
 #include <exception>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -57,8 +58,12 @@ public:
     }
 
     template <class U, bool IsRetried>
-    auto await_transform(pending_call<U, IsRetried> call) {
-      return std::move(call).operator co_await();
+    auto await_transform(pending_call<U, IsRetried>&& call) {
+      return calls::await_one<reply<U>>(std::ref(call)); // it lives long enough
+    }
+    template <class U, bool IsRetried>
+    auto await_transform(const pending_call<U, IsRetried>& call) {
+      return pending_call{call}.operator co_await();
     }
     template <class Result, class Start>
     auto await_transform(calls::call_awaiter<Result, Start> calls) {

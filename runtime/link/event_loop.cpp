@@ -134,12 +134,13 @@ bool event_loop::perform(deferred_work& what) {
   } catch (const std::system_error&) { // none is to be had: perhaps next time
   }
   under_way_ = &what;
+  auto allowed = patience + what.expected_time();
   auto away = let_go();
   // While work comes and ends the timer is put off, and wakes nobody.
   auto now = std::chrono::steady_clock::now();
-  if (due_.load() - now < patience) {
-    due_ = now + 2 * patience;
-    watch(2 * patience);
+  if (due_.load() - now < allowed) {
+    due_ = now + 2 * allowed;
+    watch(2 * allowed);
   }
   what.run();
   return turn_.compare_exchange_strong(away, away + 1);

@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include <troupe/actors/scheduling/small_mutex.hpp>
 #include <troupe/cluster/link/backoff.hpp>
 #include <troupe/cluster/link/inbox.hpp>
 #include <troupe/cluster/link/outbox.hpp>
@@ -162,7 +163,7 @@ private:
   const node_id peer_;
   const std::shared_ptr<way_back> way_back_ = std::make_shared<way_back>();
 
-  mutable std::mutex mutex_;
+  mutable small_mutex mutex_;
   outbox out_;
   bool wanted_ = false;                // dial it
   std::atomic<bool> is_member_{false}; // from `want` until `drop`

@@ -162,24 +162,45 @@ inline constexpr auto kind_of_result =
         ? handler_traits::result::value
         : handler_traits::result::promise;
 
-template <class Reply>
-caf::result<caf::message> returned(partition& self, Reply&& value,
-                                   bool is_routed) {
-  if (is_routed
-      && try_respond(self, calls::name_of<std::remove_cvref_t<Reply>>(), value))
-    return caf::delegated<caf::message>{};
-  return caf::make_message(std::forward<Reply>(value));
-}
+/// Two ways to treat what a handler returns. This one passes it on to CAF.
+struct returning {
+  using result = caf::result<caf::message>;
 
-/// `is_routed` is as in `handler_traits::run`.
-template <class Reply, class Actor, class M>
-caf::result<caf::message> run_handler(Actor& self, const std::string& key,
-                                      const M& message,
-                                      bool is_routed = false) {
+  result operator()(caf::message response) const { return response; }
+  template <class Reply>
+  result operator()(Reply&& reply) const {
+    if (routed
+        && try_respond(*routed, calls::name_of<std::decay_t<Reply>>(), reply))
+      return caf::delegated<caf::message>{};
+    return caf::make_message(std::forward<Reply>(reply));
+  }
+
+  partition* routed = nullptr; // if the message is its current routed one
+};
+
+/// This one responds to the current routed message.
+struct responding {
+  using result = void;
+
+  void operator()(caf::message response) const { respond(self, response); }
+  template <class Reply>
+  void operator()(Reply&& reply) const {
+    if (!try_respond(self, calls::name_of<std::decay_t<Reply>>(), reply))
+        [[unlikely]]
+      (*this)(caf::make_message(std::forward<Reply>(reply)));
+  }
+
+  partition& self;
+};
+
+template <class Reply, class Actor, class M, class Finish = returning>
+typename Finish::result run_handler(Actor& self, const std::string& key,
+                                    const M& message, Finish finish = {}) {
   using result =
       std::remove_cvref_t<decltype(call_handler(self, key, message))>;
-  auto handled = [&] {
-    return handled_message{key, calls::name_of<M>(), current_recipient(self)};
+  auto failed = [&](const call_error& error) {
+    return finish(response_for(
+        self, {key, calls::name_of<M>(), current_recipient(self)}, error));
   };
   if constexpr (kind_of_result<Reply, result> == handler_traits::result::value)
     request_scope::current()->request.replies_later = false;
@@ -190,17 +211,17 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
           ->start(self);
     } else if constexpr (std::is_void_v<result>) {
       call_handler(self, key, message);
-      return caf::message{};
+      return finish(caf::message{});
     } else if constexpr (std::is_same_v<result, Reply>) {
-      return returned(self, call_handler(self, key, message), is_routed);
+      return finish(call_handler(self, key, message));
     } else if constexpr (std::is_same_v<result, reply<Reply>>) {
       auto value = call_handler(self, key, message);
       if (!value)
-        return response_for(self, handled(), value.error());
+        return failed(value.error());
       if constexpr (std::is_void_v<Reply>)
-        return caf::message{};
+        return finish(caf::message{});
       else
-        return returned(self, *std::move(value), is_routed);
+        return finish(*std::move(value));
     } else {
       caf::result<Reply> value = call_handler(self, key, message);
       caf::result<caf::message> out{std::move(value.value)};
@@ -209,7 +230,7 @@ caf::result<caf::message> run_handler(Actor& self, const std::string& key,
       return out;
     }
   } catch (const call_error& error) {
-    return response_for(self, handled(), error);
+    return failed(error);
   }
 }
 
@@ -219,17 +240,19 @@ caf::result<caf::message> run_parsed(partition& self, const std::string& key,
                                      const google::protobuf::Message& message,
                                      bool is_routed) {
   return run_handler<Reply>(static_cast<Actor&>(self), key,
-                            static_cast<const M&>(message), is_routed);
+                            static_cast<const M&>(message),
+                            returning{is_routed ? &self : nullptr});
 }
 
 template <class Reply, class Actor, class M>
-caf::result<caf::message> run_encoded(partition& self, const std::string& key,
-                                      std::string_view bytes) {
+bool run_encoded(partition& self, std::string_view key,
+                 std::string_view bytes) {
   calls::recycled<M> message{bytes.size()};
   if (!calls::try_decode(bytes, *message))
-    return caf::skip();
-  return run_handler<Reply>(static_cast<Actor&>(self), key,
-                            std::as_const(*message), true);
+    return false;
+  run_handler<Reply>(static_cast<Actor&>(self), std::string{key},
+                     std::as_const(*message), responding{self});
+  return true;
 }
 
 /// The subscriber is added in the step in which its handler ends, so the

@@ -60,7 +60,7 @@ public:
   /// Prepares a request; see `pending_ask`.
   template <class M>
   one_reply<M> ask(actor* self, std::string_view key, const M& message) const {
-    return {at(), calls::make_ask<R, one>(key, message, self)};
+    return {at(), [&] { return calls::make_ask<R, one>(key, message, self); }};
   }
   template <class M>
   one_reply<M> ask(actor* self, const M& message) const {
@@ -68,7 +68,8 @@ public:
   }
   template <class M>
   one_reply<M> ask(std::string_view key, const M& message) const {
-    return {at(), calls::make_ask<R, one>(key, message, nullptr)};
+    return {at(),
+            [&] { return calls::make_ask<R, one>(key, message, nullptr); }};
   }
   template <class M>
   one_reply<M> ask(const M& message) const {

@@ -122,7 +122,7 @@ mutant(stream_forgets_what_is_under_way sim_cluster cluster/handoff/stream.hpp
   "port.room(owner_, under_way_, bytes_)" "port.room(owner_, 0, bytes_)"
   test/sim/cluster/sim_node*.cpp "*ten times the load*")
 mutant(what_an_urgent_message_kept_waiting_is_overtaken actor_partition
-  actors/partition/mailbox_adapter.cpp "    actor_.get_normal_queue().flush_cache();"
+  actors/partition/mailbox_adapter.cpp "    normal_queue().flush_cache();"
   ";" "*keeps its order*")
 mutant(who_quits_while_it_stops_has_failed actor_partition
   actors/partition/lifecycle_driver.cpp "has_failed = !machine_.is_ending()"

@@ -19,5 +19,5 @@ mutant(ticket_outlives_its_fence actor_data_plane actors/plane/data_plane.cpp
 mutant(promise_stays_untracked actor_typed actors/partition/partition.cpp
   "message_runner::track_current();" ";" "*may still take a promise*")
 mutant(ask_passes_a_commit actor_typed actors/plane/sending/message_sender.cpp
-  "(!by || by->release_time() == partition_endpoint::release::now)" "true"
+  "(by && by->release_time() != partition_endpoint::release::now)" "false"
   "*wait for earlier events*")

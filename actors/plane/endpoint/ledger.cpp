@@ -119,9 +119,10 @@ TROUPE_IN_PLACE auto ledger::done(const node_start& router, std::uint64_t bytes)
     -> counted {
   std::lock_guard guard{mutex_};
   bool first = tallies_.empty();
-  auto i = std::find_if(tallies_.begin(), tallies_.end(),
-                        [&](auto& one) { return one.router == router; });
-  if (i == tallies_.end())
+  auto i = tallies_.begin();
+  while (i != tallies_.end() && i->router != router)
+    ++i;
+  if (i == tallies_.end()) [[unlikely]]
     i = tallies_.insert(i, {router, 0, 0});
   ++i->messages;
   i->bytes += bytes;

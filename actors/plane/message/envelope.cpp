@@ -4,6 +4,7 @@
 #include <troupe/actors/payload/protobuf_types.hpp>
 #include <troupe/actors/payload/type_name.hpp>
 #include <troupe/actors/plane/message/wire_element.hpp>
+#include <troupe/cluster/in_place.hpp>
 
 namespace troupe {
 
@@ -35,7 +36,7 @@ caf::error after_acting(const caf::type_erased_tuple& answer) {
   }
 }
 
-std::string_view key_of(const caf::mailbox_element& x) {
+TROUPE_IN_PLACE std::string_view key_of(const caf::mailbox_element& x) {
   if (auto* wire = exactly<wire_element>(x))
     return wire->key();
   return x.content().get_as<std::string>(0);

@@ -193,15 +193,17 @@ message_sender::try_send(region_plane& to, partition_id p, typed_message& what,
   if (!by && what.sender && has_durable_.load(std::memory_order_relaxed))
     by = partition_endpoint::find(what.sender);
   auto only = to.only.load(std::memory_order_relaxed);
-  return p < to.partitions.load(std::memory_order_acquire)
-         && (only == region_plane::any_partition || only == p)
-         && what.key.size() <= node_.cfg().settings.key_bytes_max
-         && travel_.fits(what.key.size() + sizeof(protobuf_prefix<>)
-                         + what.bytes.size())
-         && !trace_scope::innermost()
-         && (!what.chain || what.chain.depth() <= ask_chain::depth_max)
-         && (!by || by->release_time() == partition_endpoint::release::now)
-         && streams_.try_send(to, p, what, issue);
+  if (p >= to.partitions.load(std::memory_order_acquire)
+      || (only != region_plane::any_partition && only != p)
+      || what.key.size() > node_.cfg().settings.key_bytes_max
+      || !travel_.fits(what.key.size() + sizeof(protobuf_prefix<>)
+                       + what.bytes.size())
+      || trace_scope::innermost()
+      || (what.chain && what.chain.depth() > ask_chain::depth_max)
+      || (by && by->release_time() != partition_endpoint::release::now))
+      [[unlikely]]
+    return false;
+  return streams_.try_send(to, p, what, issue);
 }
 
 errc message_sender::accept_at(region_plane& to, partition_id p,

@@ -77,14 +77,14 @@ TROUPE_IN_PLACE bool remote_streams::try_send(region_plane& region,
                                               typed_message& msg,
                                               const ticket_issuer* issue) {
   auto& at = region.slots[p];
+  if (at.door.is_open() || node_.level() < map_level_records) [[unlikely]]
+    return false;
   protobuf_prefix prefix{msg.type, msg.bytes.size()};
   message_record record{.partition = p,
                         .key = msg.key,
                         .payload = msg.bytes,
                         .chain = msg.chain.packed()};
   set_limit(msg.limit, msg.limit.began, true, record);
-  if (at.door.is_open() || node_.level() < map_level_records)
-    return false;
   const auto* sender = issue ? tickets_->address().get() : msg.sender.get();
   if (issue)
     record.sender = ticket_sender_;
@@ -318,14 +318,25 @@ void remote_streams::take_answer(node_id from, const answer_record& answer,
   pass_on(from, answer, std::move(*waiting), batch.context);
 }
 
+static void prefetch_slots(region_table& regions, std::string_view answers) {
+  for (answer_record one; take_record(answers, one);)
+    if (one.request != 0 && !reply_batch::is_ticket(one.request))
+      prefetch(regions.find_slot_numbered(
+          static_cast<std::uint32_t>(one.request >> sequence_bits)));
+}
+
 void remote_streams::on_answers(node_id from, std::string_view frame,
                                 caf::execution_unit* ctx) {
   reply_batch::writer batch{frame.size(), ctx};
+  bool is_prefetched = false;
   for (answer_record answer; !frame.empty();) {
     const auto* begin = frame.data();
     if (!take_record(frame, answer))
       return node_.count_malformed();
-    if (tickets_ && reply_batch::is_ticket(answer.request)
+    bool is_ticket = reply_batch::is_ticket(answer.request);
+    if (!is_ticket && !std::exchange(is_prefetched, true))
+      prefetch_slots(slots_.regions, frame);
+    if (tickets_ && is_ticket
         && incarnation{answer.asked_by} == node_.cfg().started
         && batch.add(tickets_->address(), {begin, frame.data()}))
       node_.stopwatches().stop(stopwatch_id(

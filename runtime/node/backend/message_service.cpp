@@ -153,7 +153,7 @@ void message_service::ask(const std::string& region, const http::target& target,
                          message.type};
   auto key = asks_.next(boot_now() + timeout);
   auto sink = make_plain_actor<ask_sink>(
-      system_, node_.self.copy().node,
+      system_, view_.plane().cfg().self,
       [this, key, span, done = std::move(done)](traced_answer answer) {
         asks_.remove(key);
         // It was asked before anybody knew that there is no majority.

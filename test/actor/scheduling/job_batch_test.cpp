@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <atomic>
+#include <cstdint>
 #include <future>
 #include <semaphore>
 #include <thread>
@@ -11,6 +12,7 @@
 
 #include <troupe/actors/scheduling/job_batch.hpp>
 #include <troupe/actors/scheduling/module.hpp>
+#include <troupe/actors/scheduling/run_queue.hpp>
 
 using namespace troupe;
 
@@ -175,6 +177,32 @@ TEST_CASE_METHOD(scheduled_system,
   for (int i = 0; i < 10'000; ++i)
     taken += send(false);
   CHECK(taken > 8'000);
+}
+
+TEST_CASE_METHOD(scheduled_system,
+                 "job batch: many messages earn more time, within a limit",
+                 "[actor][scheduling]") {
+  using namespace std::chrono_literals;
+  auto one = sys.spawn<caf::lazy_init>([]() -> caf::behavior {
+    return {[](int count) { run_queue::handled(count); }};
+  });
+  auto time_after = [&](job_batch& batch, int messages) {
+    enqueue(one, messages, &batch);
+    auto* work = batch.take();
+    REQUIRE(work);
+    work->run();
+    return work->expected_time();
+  };
+  job_batch alone{sys, SIZE_MAX};
+  CHECK(time_after(alone, 1) < 100us);
+  CHECK(time_after(alone, 100) >= 1ms);
+  CHECK(time_after(alone, 1'000'000) == 5ms);
+  for (int i = 0; i < 100; ++i)
+    time_after(alone, 1);
+  CHECK(alone.expected_time() < 100us);
+
+  job_batch beside_free_workers{sys, 64};
+  CHECK(time_after(beside_free_workers, 100) == 0ns);
 }
 
 TEST_CASE_METHOD(scheduled_system,
