@@ -1,10 +1,7 @@
 #include <troupe/cluster/link/sums.hpp>
 
-#ifdef __x86_64__
-#include <xxh_x86dispatch.h> // uses the processor's widest vectors
-#else
+#define XXH_INLINE_ALL
 #include <xxhash.h>
-#endif
 
 #include <cstdint>
 

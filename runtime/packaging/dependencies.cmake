@@ -34,7 +34,6 @@ list(TRANSFORM caf_flags PREPEND -D)
 troupe_dependency(CAF::core LIBS ${CAF_CORE_LIBRARY} INCLUDE ${CAF_INCLUDE_DIR}
   CFLAGS ${caf_flags}
   DEBIAN "libcaf-dev (>= 0.17)" "libcaf-dev (<< 0.18)")
-troupe_dependency(${XXHASH_LIBRARY} LIBS ${XXHASH_LIBRARY} DEBIAN libxxhash-dev)
 troupe_dependency(${ISAL_LIBRARY} LIBS ${ISAL_LIBRARY} DEBIAN libisal-dev)
 troupe_dependency(OpenSSL::SSL REQUIRES openssl DEBIAN "libssl-dev (>= 3.0)")
 troupe_dependency(ZLIB::ZLIB REQUIRES zlib DEBIAN zlib1g-dev)
