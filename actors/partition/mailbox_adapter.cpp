@@ -185,7 +185,7 @@ mailbox_adapter::resume(caf::execution_unit* context,
     if (!sorts_skipped() || !skipped().feeds())
       mailbox.fetch_more();
     mailbox.queue().new_round(3, visitor);
-    if ((!actor_.alive() || actor_.getf(partition::is_cleaned_up_flag))
+    if ((!actor_.has_behavior() || actor_.getf(partition::is_cleaned_up_flag))
         && actor_.finalize())
       return caf::resumable::done;
     bool yields = current.handled >= messages_max;

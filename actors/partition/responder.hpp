@@ -35,7 +35,8 @@ public:
 
   /// Responds with a handler's result. False: this needs a promise.
   bool try_return(caf::mailbox_element& request, caf::message& result);
-  /// The same without a `caf::message`, for a small reply to another node.
+  /// The same without a `caf::message`, for a small reply to another node
+  /// or to a ticket.
   bool try_return(caf::mailbox_element& request, std::string_view type,
                   const google::protobuf::Message& result);
   /// Without the lease, the caller gets `outcome_unknown` instead.

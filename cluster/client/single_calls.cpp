@@ -17,7 +17,8 @@ void single_calls::add(time now, timed_call&& call, kind is,
   auto& region = regions_.find(call.request.region);
   lane_key key{&region, region.layout.partition_for(call.request.key)};
   auto& in = lanes_.try_emplace(key, key).first->second;
-  ++in.calls;
+  if (in.calls++ == 0) // `flush` has not erased it yet
+    in = {.key = key, .unsent = std::move(in.unsent), .calls = 1};
   queue(in, ++last_id_);
   next_deadline_ = std::min(next_deadline_, call.deadline);
   calls_.try_emplace(calls_.end(), last_id_, std::move(call),

@@ -37,7 +37,7 @@ public:
   virtual void hand_over() = 0;
 
   /// The time that `run` is likely to need for work that is quick in itself.
-  /// `hand_over` comes that much later.
+  /// `hand_over` comes later by one to two times as much.
   virtual std::chrono::nanoseconds expected_time() const { return {}; }
 
   /// After `run`: true asks for another, once the frames so far have left.

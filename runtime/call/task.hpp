@@ -59,7 +59,8 @@ public:
 
     template <class U, bool IsRetried>
     auto await_transform(pending_call<U, IsRetried>&& call) {
-      return calls::await_one<reply<U>>(std::ref(call)); // it lives long enough
+      // The operand lives until the end of the full expression.
+      return calls::await_one<reply<U>>(std::ref(call));
     }
     template <class U, bool IsRetried>
     auto await_transform(const pending_call<U, IsRetried>& call) {
