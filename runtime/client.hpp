@@ -14,6 +14,7 @@
 #include <troupe/runtime/client/client_options.hpp>
 #include <troupe/runtime/client/client_port.hpp>
 #include <troupe/runtime/client/item_handlers.hpp>
+#include <troupe/runtime/entity/objects.hpp>
 #include <troupe/runtime/entity/traits.hpp>
 
 namespace troupe {
@@ -95,7 +96,9 @@ public:
   /// Reads one `scan_page` of the stored keys that start with `prefix`.
   template <clients::entity_class E>
   auto scan(std::string_view prefix = {}, std::string_view cursor = {}) {
-    return scan<typename E::state_type>(E::name, prefix, cursor);
+    return pending_call<scan_page<entities::scanned_state<E>>>{
+        *port_,
+        clients::scan_call(E::name, prefix, cursor, !entities::has_objects<E>)};
   }
   template <entities::protobuf_message State>
   pending_call<scan_page<State>> scan(std::string_view region,
@@ -107,6 +110,7 @@ public:
   /// Reads one `scan_page` of the entities that match an `index_query`.
   template <clients::entity_class E>
   auto find(const entities::find_request& query, std::string_view cursor = {}) {
+    entities::check_plain<E>();
     return find<typename E::state_type>(E::name, query, cursor);
   }
   template <entities::protobuf_message State>
@@ -130,6 +134,7 @@ public:
   /// An error ends the watch.
   template <clients::entity_class E, class F>
   watch_handle watch(std::string_view key, F f) {
+    entities::check_plain<E>();
     return watch<typename E::state_type>(E::name, key, std::move(f));
   }
   template <entities::protobuf_message State,

@@ -38,12 +38,11 @@ troupe_sample(tickets troupe_entities)
 troupe_sample_test(tickets provider.cpp)
 troupe_sample(shop troupe_entities)
 troupe_sample_test(shop shop.cpp)
+troupe_sample(exchange troupe_entities)
+troupe_sample_test(exchange exchange.cpp order_book.cpp)
 
 troupe_sample(rooms)
 troupe_sample_test(rooms)
-
-troupe_sample(bank)
-troupe_sample_test(bank accounts.cpp)
 
 # Not a program but a test: of an actor, in a simulated cluster.
 troupe_sample(testing troupe_testing)

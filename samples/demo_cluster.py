@@ -58,13 +58,14 @@ class Client:
         self.connection = http.client.HTTPConnection("127.0.0.1", port,
                                                      timeout=20)
 
-    def call(self, method: str, path: str, body: Any = None) -> str:
+    def call(self, method: str, path: str, body: Any = None, once: str = "") -> str:
         # A node ends a connection that is idle for long, with the status 408.
         if (kept := self.connection.sock) and select.select([kept], [], [], 0)[0]:
             self.connection.close()
         try:
             self.connection.request(method, path,
-                                    None if body is None else json.dumps(body))
+                                    None if body is None else json.dumps(body),
+                                    {"Idempotency-Key": once} if once else {})
             answer = self.connection.getresponse()
             text = answer.read().decode()
         except (OSError, http.client.HTTPException):
@@ -72,7 +73,7 @@ class Client:
             raise
         if answer.status == 408 and kept:  # just now
             self.connection.close()
-            return self.call(method, path, body)
+            return self.call(method, path, body, once)
         if answer.status >= 300:
             raise Refused(answer.status, text)
         return text
@@ -80,10 +81,12 @@ class Client:
     def get(self, path: str) -> Any:
         return json.loads(self.call("GET", path))
 
-    def send(self, key: str, kind: str, message: Any, region: str = "") -> Any:
+    def send(self, key: str, kind: str, message: Any, region: str = "",
+             once: str = "") -> Any:
+        """`once` is the idempotency key of a call to an entity."""
         return json.loads(self.call(
             "POST", f"/v1/regions/{region or REGION}/send?key={key}",
-            {"type": kind, "message": message, "timeout_ms": 10_000}))
+            {"type": kind, "message": message, "timeout_ms": 10_000}, once))
 
     def ping(self, key: str) -> Any:
         return json.loads(self.call(

@@ -171,7 +171,7 @@ else()
     "they need a build without sanitizers")
 endif()
 if(TROUPE_BUILD_SAMPLES)
-  foreach(name counter bank orders)
+  foreach(name counter orders)
     add_test(NAME ${name}_replay COMMAND ${launch} $<TARGET_FILE:${name}_test>)
     set_tests_properties(${name}_replay PROPERTIES LABELS actor TIMEOUT ${time_limit})
   endforeach()
@@ -206,8 +206,6 @@ if(TROUPE_BUILD_SAMPLES)
   add_test(NAME chaos_fencing
     COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/chaos/fencing/failures
             ${PROJECT_BINARY_DIR})
-  add_test(NAME bank
-    COMMAND ${launch_nodes} ${PROJECT_SOURCE_DIR}/samples/bank/run ${PROJECT_BINARY_DIR} 5)
   add_cluster_test(certificates access/certificates.py)
   # Skipped where nats-server or libnats-dev is not installed.
   set(orders_load)
@@ -219,10 +217,10 @@ if(TROUPE_BUILD_SAMPLES)
   # Skipped where Chromium or Selenium is not installed.
   add_test(NAME console COMMAND ${launch_nodes} ${CMAKE_CURRENT_SOURCE_DIR}/console/run
     ${PROJECT_BINARY_DIR} ${script_tier})
-  set_tests_properties(readme_commands readme_hello demo fencing chaos_fencing bank
+  set_tests_properties(readme_commands readme_hello demo fencing chaos_fencing
     orders console PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 SKIP_RETURN_CODE 77 COST 500)
-  long_only(fencing bank orders)
+  long_only(fencing orders)
   add_test(NAME manual_is_current COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python
     ${CMAKE_CURRENT_SOURCE_DIR}/docs/reference.py ${PROJECT_BINARY_DIR})
   add_cluster_test(install_notify install/notify_test.py)

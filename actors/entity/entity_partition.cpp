@@ -7,6 +7,7 @@
 #include <troupe/actors/entity/caf_messages.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/entity/executable_id.hpp>
+#include <troupe/actors/entity/object_driver.hpp>
 #include <troupe/actors/entity/outbox_driver.hpp>
 #include <troupe/actors/entity/pending_reads.hpp>
 #include <troupe/actors/entity/work_report.hpp>
@@ -56,6 +57,10 @@ public:
     actor_key_bytes_max = plane_.cfg().settings.key_bytes_max;
     if (records_)
       cache_.emplace(runtime_.budget());
+    if (type_.make_object)
+      for_objects = &objects_.emplace(
+          *this, type_, records_ ? std::optional{key()} : std::nullopt,
+          runtime_, plane_);
     host_.emplace(type_, host::config{number(), records_.get()},
                   static_cast<host_environment&>(*this));
     if (!type_.subscriptions.empty())
@@ -114,6 +119,12 @@ public:
           wake_at_ = boot_time::max();
           step([&] { return run_due(); });
         },
+        [this](object_driver::done_atom, std::uint64_t ticket) {
+          step([&] {
+            objects_.value().finish(ticket);
+            return run_due();
+          });
+        },
         [this](caf::flush_atom) {
           if (outbox_)
             outbox_->link().is_woken = false;
@@ -130,6 +141,7 @@ public:
     reads_.clear();
     report_.withdraw();
     host_.reset();
+    objects_.reset();
     cache_.reset();
   }
 
@@ -256,14 +268,17 @@ private:
           outbox_->release(*last);
       });
     auto wait = host_->time_to_wake();
-    if (auto again = cache_ ? trim_cache() : std::nullopt)
-      wait = std::min(wait.value_or(*again), *again);
+    for (auto again :
+         {objects_ ? objects_->trim(*host_->objects()) : std::nullopt,
+          cache_ ? trim_cache() : std::nullopt})
+      if (again)
+        wait = std::min(wait.value_or(*again), *again);
     if (outbox_->has_results())
       wait = std::chrono::milliseconds{host_->takes_results() ? 1 : 20};
     if (wait)
       wake_in(*wait);
     publish_size(data.bytes());
-    report_.update(data);
+    report_.update(data, host_->objects());
     if (auto modulus = host_->splits().modulus();
         std::exchange(feed_modulus_, modulus) != modulus)
       partition_runtime::of(*this).own_feeds().set_modulus(modulus);
@@ -639,9 +654,10 @@ private:
   bool is_backlogged_ = false;
   bool has_delegated_ = false;
   std::size_t measured_bytes_ = 0;
-  std::optional<host> host_;            // none after the actor has ended
-  std::optional<outbox_driver> outbox_; // of the current epoch
-  waiting_requests polls_;              // the host answers them
+  std::optional<object_driver> objects_; // if the entity type has them
+  std::optional<host> host_;             // none after the actor has ended
+  std::optional<outbox_driver> outbox_;  // of the current epoch
+  waiting_requests polls_;               // the host answers them
   pending_reads reads_{*this, runtime_};
   std::size_t mirror_count_ = 0;
   std::uint32_t executable_ = 0; // until a job needs it

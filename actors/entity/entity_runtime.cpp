@@ -1,5 +1,6 @@
 #include <troupe/actors/entity/entity_runtime.hpp>
 
+#include <bit>
 #include <stdexcept>
 #include <utility>
 
@@ -54,6 +55,8 @@ void add_findings(entity_backlog::totals& sum, const survey_result& found,
   sum.backlog_bytes_max = found.backlog_bytes_max;
   sum.congested_partitions += found.is_congested;
   sum.keys_over_quota += found.keys_over_quota;
+  sum.objects.unreadable.merge(found.objects.unreadable);
+  sum.objects.degraded.merge(found.objects.degraded);
   sum.paused_partitions += !found.report.pauses().empty();
 }
 
@@ -212,6 +215,15 @@ void entity_runtime::add_link(const outbox_link_ptr& link) {
   links_[std::string{link->id()}] = link;
 }
 
+// Sizes within a factor of 8 count as one key of the pool.
+void entity_runtime::post_object_work(std::size_t bytes,
+                                      std::function<void()> work) {
+  std::lock_guard guard{mutex_};
+  if (object_threads_)
+    object_threads_->post(std::to_string(std::bit_width(bytes) / 3), false,
+                          std::move(work));
+}
+
 void entity_runtime::dispatch(const outbox_link_ptr& source,
                               std::vector<outgoing_ptr> entries) {
   for (auto& entry : entries)
@@ -309,6 +321,14 @@ void entity_runtime::stop() {
   client_.stop();
   watches_.stop();
   requests_.stop();
+}
+
+void entity_runtime::join() {
+  effects_.join();
+  reader_.stop();
+  std::unique_lock guard{mutex_};
+  auto ending = std::move(object_threads_);
+  guard.unlock();
 }
 
 } // namespace troupe::entities

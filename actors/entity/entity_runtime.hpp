@@ -49,13 +49,21 @@ public:
   void use_store(std::shared_ptr<record_provider> records,
                  std::size_t cache_bytes) {
     records_ = std::move(records);
-    budget_.emplace(cache_bytes);
+    budget_.emplace(cache_bytes, object_memory_);
   }
+  /// Set in simulations; see `object_environment::check_replay`.
+  std::function<void(const entity_type&, const std::string& key,
+                     const object& live,
+                     const std::function<std::unique_ptr<object>()>& replay)>
+      check_replay;
 
   // -- for partitions ---------------------------------------------------------
 
   record_provider& records() { return *records_; }
   cache_budget& budget() { return budget_.value(); }
+  object_budget& object_memory() { return object_memory_; }
+  /// It waits only behind work for about as many bytes.
+  void post_object_work(std::size_t bytes, std::function<void()> work);
   read_ahead& reader() { return reader_; }
   find_service& finds() { return finds_; }
   view_service& views() { return views_; }
@@ -81,10 +89,7 @@ public:
   entity_backlog backlog() override;
   mistake_list::entries program_mistakes() override { return mistakes().all(); }
   void stop() override;
-  void join() override {
-    effects_.join();
-    reader_.stop();
-  }
+  void join() override;
   std::set<std::string> running_functions() override {
     return effects_.running();
   }
@@ -103,12 +108,15 @@ private:
   view_service views_{client_, [this] { return local_views(); }};
   effect_runner effects_;
   std::shared_ptr<record_provider> records_;
+  object_budget object_memory_;
   std::optional<cache_budget> budget_;
   read_ahead reader_;
   std::mutex mutex_; // guards the rest
   text_map<const entity_type*> types_;
   std::vector<caf::strong_actor_ptr> gateways_;
   text_map<std::weak_ptr<outbox_link>> links_;
+  std::unique_ptr<effect_pool> object_threads_ =
+      std::make_unique<effect_pool>(4, thread_name{"troupe.object"});
 };
 
 } // namespace troupe::entities

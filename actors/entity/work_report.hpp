@@ -6,7 +6,7 @@
 
 #include <troupe/actors/plane/meters/region_meter.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
-#include <troupe/cluster/entity/store/store.hpp>
+#include <troupe/cluster/entity/objects/object_keeper.hpp>
 
 namespace troupe::entities {
 
@@ -20,7 +20,7 @@ public:
   }
 
   /// After each step.
-  void update(store& data) {
+  void update(store& data, const object_keeper* objects) {
     auto counts = std::exchange(data.counts(), {});
     std::uint64_t handlers = 0;
     for (std::size_t i = 0; i < counts.runs.size(); ++i) {
@@ -34,6 +34,9 @@ public:
     add(meter_.cache_misses, counts.cache_misses);
     add(meter_.timers, counts.timers);
     add(meter_.late_timers, counts.late_timers);
+    add(meter_.object_loads, counts.object_loads);
+    add(meter_.object_rebuilds, counts.object_rebuilds);
+    add(meter_.object_snapshots, counts.object_snapshots);
     add(meter_.hold_wait_ns, counts.hold_wait.count());
     auto& window = data.window();
     auto& queues = data.queues();
@@ -46,7 +49,9 @@ public:
                   - queues.total_of(queue_kind::waiting_jobs).items;
     set({outbox, all.parked_items, inbox, timers, all.bytes, window.memory(),
          data.cache_bytes(), data.split.modulus > 0 ? data.census().count : 0,
-         data.census().uncounted_from.has_value()});
+         data.census().uncounted_from.has_value(),
+         objects ? objects->cache().size() : 0,
+         objects ? objects->cache().bytes() : 0});
   }
 
   /// The partition has stopped.
@@ -63,7 +68,8 @@ private:
       &region_meter::inbox_messages,  &region_meter::waiting_timers,
       &region_meter::pending_bytes,   &region_meter::window_bytes,
       &region_meter::cache_bytes,     &region_meter::entities,
-      &region_meter::uncounted};
+      &region_meter::uncounted,       &region_meter::objects,
+      &region_meter::object_bytes};
   using values = std::array<std::uint64_t, gauges.size()>;
 
   void set(const values& next) {

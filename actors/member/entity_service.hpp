@@ -11,6 +11,7 @@
 #include <troupe/cluster/entity/caller/key_watch.hpp>
 #include <troupe/cluster/entity/caller/view_watch.hpp>
 #include <troupe/cluster/entity/format/entity_type.hpp>
+#include <troupe/cluster/entity/format/object_report.hpp>
 #include <troupe/proto/view.pb.h>
 
 namespace troupe::entities {
@@ -48,6 +49,7 @@ struct entity_backlog {
     std::string held_key; // of one of them; users' data
     std::size_t overdue_receipts = 0;
     std::string receipt_key; // likewise
+    object_report objects;   // likewise
     /// Lacks the partitions whose views are all up to date.
     proto::ViewReport views;
     std::vector<missing_view> missing_views; // in any partition of the region

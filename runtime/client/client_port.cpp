@@ -13,8 +13,9 @@ std::shared_ptr<client_port> start(client_options options) {
 }
 
 entities::call scan_call(std::string_view region, std::string_view prefix,
-                         std::string_view cursor) {
+                         std::string_view cursor, bool with_states) {
   v1::Scan request;
+  request.set_keys_only(!with_states);
   request.set_prefix(std::string{prefix});
   request.set_cursor(std::string{cursor});
   return {.region = region,

@@ -37,7 +37,7 @@ public:
 std::shared_ptr<client_port> start(client_options options);
 
 entities::call scan_call(std::string_view region, std::string_view prefix,
-                         std::string_view cursor);
+                         std::string_view cursor, bool with_states = true);
 entities::call erase_call(std::string_view region, std::string_view key);
 
 } // namespace troupe::clients

@@ -13,16 +13,17 @@
  * @typedef {{key:string, waited_ms:number}} ContendedEntity
  * @typedef {{region:string, level:string, seconds:number}} Degraded
  * @typedef {{}} Empty
- * @typedef {{stored:boolean, state:EntityItem, maps:EntityMap[], timers:EntityItem[],
- *   effects:EntityItem[], parked:EntityItem[], parked_count:number, attempts:number,
- *   last_error:string|null, waiting_count?:number, unsent_count?:number, effect_count?:number,
- *   hold?:EntityHold, receipts?:EntityHold[], receipt_count?:number}} Entity
+ * @typedef {{stored:boolean, state:EntityItem, object?:EntityObject, maps:EntityMap[],
+ *   timers:EntityItem[], effects:EntityItem[], parked:EntityItem[], parked_count:number,
+ *   attempts:number, last_error:string|null, waiting_count?:number, unsent_count?:number,
+ *   effect_count?:number, hold?:EntityHold, receipts?:EntityHold[], receipt_count?:number}} Entity
  * @typedef {{region:string, key:string}} EntityAddress
  * @typedef {{transaction:string, age_ms:number, entities:EntityAddress[], decision?:string,
  *   obstacle?:string, partial?:boolean}} EntityHold
  * @typedef {{name?:string, due_ms?:number, period_ms?:number, id?:string, number?:number,
  *   timer?:string|null, type:string, message:unknown, detail?:string, job?:Job}} EntityItem
  * @typedef {{name:string, type:string, size:number}} EntityMap
+ * @typedef {{snapshot_bytes:number, event_bytes:number, memory_bytes:number}} EntityObject
  * @typedef {{keys:string[], next:string|null, missed?:number}} EntityPage
  * @typedef {{error:string, detail:string, hint:string, retry_after?:number,
  *   has_map?:boolean}} Error

@@ -1,5 +1,5 @@
 # Clients share the codec, which needs no CAF.
-add_library(troupe_codec STATIC codec.cpp)
+add_library(troupe_codec STATIC codec.cpp objects.cpp)
 target_link_libraries(troupe_codec PUBLIC troupe_options troupe_replies)
 
 add_library(troupe_entities STATIC hosting.cpp mirror_guard.cpp node_entities.cpp)

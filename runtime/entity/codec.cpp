@@ -137,8 +137,9 @@ scan_page<std::string> decode_page(std::string_view bytes) {
   proto::EntityPage page;
   decode(bytes, page);
   scan_page<std::string> out{{}, page.next()};
-  for (int i = 0; i < std::min(page.keys_size(), page.states_size()); ++i)
-    out.entries.emplace_back(page.keys(i), page.states(i));
+  for (int i = 0; i < page.keys_size(); ++i)
+    out.entries.emplace_back(page.keys(i),
+                             i < page.states_size() ? page.states(i) : "");
   return out;
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <google/protobuf/message.h>
@@ -22,7 +24,8 @@ struct migration_progress {
   std::string error;
 };
 
-/// One page of a scan or find.
+/// One page of a scan or find. For entities with objects, `State` is
+/// `std::monostate`.
 template <class State>
 struct scan_page {
   std::vector<std::pair<std::string, State>> entries; // key and state
@@ -46,6 +49,22 @@ void encode_unchecked(const google::protobuf::Message& message,
 /// Throws `handler_refusal` if the message is too large or too deeply nested.
 void encode(const google::protobuf::Message& message, std::string& to);
 std::string encode(const google::protobuf::Message& message);
+/// A parsed message that reuses this thread's allocations. Protobuf never
+/// releases memory, so the message is replaced from time to time.
+template <class M, class Purpose>
+M& parse_reusing(std::string_view bytes) {
+  thread_local std::optional<M> message;
+  thread_local std::size_t budget = 0;
+  auto cost = bytes.size() + 1024;
+  if (budget < cost) {
+    message.emplace();
+    budget = cost + value_bytes_max;
+  }
+  budget -= cost;
+  decode(bytes, *message);
+  return *message;
+}
+
 /// Also in nested messages, and also values that an enum lacks.
 bool has_unknown_fields(const google::protobuf::Message& message);
 scan_page<std::string> decode_page(std::string_view bytes);
@@ -74,7 +93,8 @@ void read_reply(const outcome& result, scan_page<State>& to) {
   auto page = entities::decode_page(result.bytes);
   for (auto& [key, state] : page.entries) {
     to.entries.push_back({std::move(key), {}});
-    decode(state, to.entries.back().second);
+    if constexpr (!std::is_same_v<State, std::monostate>)
+      decode(state, to.entries.back().second);
   }
   to.next = std::move(page.next);
 }

@@ -10,11 +10,12 @@
 #include <troupe/runtime/call/timer_span.hpp>
 #include <troupe/runtime/entity/code_checks.hpp>
 #include <troupe/runtime/entity/maps.hpp>
+#include <troupe/runtime/entity/objects.hpp>
 #include <troupe/runtime/entity/traits.hpp>
 
 namespace troupe {
 
-/// The base of an entity class `Self` whose state is the protobuf type `State`.
+/// The base of an entity class `Self` whose state is a `State`.
 ///
 ///     struct counter : troupe::entity<counter, Count> {
 ///       static constexpr auto name = "counter";
@@ -28,11 +29,23 @@ namespace troupe {
 /// A handler is a transaction: its state change, messages, timers, effects and
 /// reply are committed together, or not at all. The handlers of one key run one
 /// at a time, and must neither block nor do I/O.
+///
+/// A protobuf state is changed through `edit`. Any other class is an object,
+/// which stays in memory and is changed through `persist`. It has these public
+/// members:
+///
+///     Result apply(const Event&); // for each type; a key may precede it
+///     Snapshot save() const;      // a protobuf message, or a std::string
+///     void load(const Snapshot&);
+///     std::size_t memory() const; // optional: the bytes that it takes
+///
+/// `apply` must depend only on its arguments and the state, because each load
+/// repeats it.
 template <class Self, class State>
-class entity {
+class entity : public entities::object_members<Self, State> {
+  using state_value = typename entities::state_traits<State>::value;
+
 public:
-  static_assert(entities::protobuf_message<State>,
-                "the state of an entity must be a protobuf message");
   using state_type = State;
 
   /// Messages that any caller may send.
@@ -55,8 +68,10 @@ protected:
   /// The trace context of this handler. Its messages and effects inherit it.
   const trace_context& trace() const { return turn_->trace; }
 
-  const State& state() const { return *state_; }
-  State& edit() {
+  const state_value& state() const { return *state_; }
+  state_value& edit() {
+    static_assert(!entities::has_objects<entity>,
+                  "only events change an object: use persist(event)");
     turn_->edited = true;
     return *state_;
   }
@@ -70,8 +85,11 @@ protected:
   }
   /// Deletes the state, all maps and all timers.
   void erase() {
-    state_->Clear();
     turn_->erase();
+    if constexpr (entities::has_objects<entity>)
+      follow_object();
+    else
+      state_->Clear();
   }
 
   /// The message takes effect exactly once, and in order with this entity's
@@ -142,6 +160,11 @@ protected:
 private:
   friend struct entities::typed_api<Self>;
   friend class publishing_entity<Self, State>;
+  friend class entities::object_members<Self, State>;
+
+  void follow_object() {
+    state_ = static_cast<state_value*>(turn_->own_object().get().state());
+  }
 
   template <class M>
   void post(entities::target_kind kind, std::string_view target,
@@ -159,7 +182,7 @@ private:
   }
 
   entities::turn* turn_ = nullptr;
-  State* state_ = nullptr;
+  state_value* state_ = nullptr;
 };
 
 } // namespace troupe

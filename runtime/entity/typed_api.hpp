@@ -15,28 +15,13 @@
 
 namespace troupe::entities {
 
-/// A parsed message that reuses this thread's allocations. Protobuf never
-/// releases memory, so the message is replaced from time to time.
-template <class M, class Purpose>
-M& parse_reusing(std::string_view bytes) {
-  thread_local std::optional<M> message;
-  thread_local std::size_t budget = 0;
-  auto cost = bytes.size() + 1024;
-  if (budget < cost) {
-    message.emplace();
-    budget = cost + value_bytes_max;
-  }
-  budget -= cost;
-  decode(bytes, *message);
-  return *message;
-}
-
 /// Translates between the entity class `E` and the untyped runtime.
 template <class E>
 struct typed_api {
   static_assert(calls::entity_class<E>,
                 "this is no entity class: a typed region takes ask, not call");
   using state_type = typename E::state_type;
+  using saved_type = typename state_traits<state_type>::saved;
   using base = entity<E, state_type>;
 
   static const entity_type& type() {
@@ -44,7 +29,7 @@ struct typed_api {
                   "an entity E must derive from troupe::entity<E, State>");
     static_assert(sizeof(E) == sizeof(base),
                   "an entity must have no data members, because they would not "
-                  "be stored: move them into its protobuf state");
+                  "be stored: move them into its state");
     static const auto described = describe(
         typename E::api{}, typename E::internal{}, typename E::effects{});
     return described;
@@ -92,13 +77,14 @@ struct typed_api {
     return port.start(make_call(key, message));
   }
 
-  static pending_call<scan_page<state_type>>
+  static pending_call<scan_page<scanned_state<E>>>
   scan(call_port& port, std::string_view prefix, std::string_view cursor) {
-    return {port, scan_call(E::name, prefix, cursor)};
+    return {port, scan_call(E::name, prefix, cursor, !has_objects<E>)};
   }
 
-  static pending_call<scan_page<state_type>>
+  static pending_call<scan_page<saved_type>>
   find(call_port& port, const find_request& query, std::string_view cursor) {
+    check_plain<E>();
     auto request = find_call(E::name, query, cursor);
     request.procedure = start_typed_find;
     return {port, std::move(request)};
@@ -107,9 +93,11 @@ struct typed_api {
   template <class M>
   static pending_call<migration_progress>
   migrate(call_port& port, std::string_view name, const M& message) {
-    check_accepts<E, M>();
-    static_assert(has_handler<E, M>,
-                  "a migration needs a handler, not a procedure");
+    if constexpr (!has_objects<E> || !std::is_same_v<M, RenewSnapshot>) {
+      check_accepts<E, M>();
+      static_assert(has_handler<E, M>,
+                    "a migration needs a handler, not a procedure");
+    }
     return {port,
             migration_call(E::name, name, name_of<M>(),
                            canonical_bytes(name_of<M>(), encode(message)))};
@@ -117,7 +105,8 @@ struct typed_api {
 
   template <class F>
   static effect mirror(F f) {
-    return {{}, {}, nullptr, mirror_function<state_type>(std::move(f))};
+    check_plain<E>();
+    return {{}, {}, nullptr, mirror_function<saved_type>(std::move(f))};
   }
 
   static pending_call<void> erase(call_port& port, std::string_view key) {
@@ -152,12 +141,16 @@ private:
                               functions<Fs...>) {
     entity_type out{
         E::name,
-        name_of<state_type>(),
+        name_of<saved_type>(),
         {method_for<Public>(false)..., method_for<Internal>(true)...},
         {typed_effect<Fs>::with(Fs)...},
         indexes_of<E>(),
         start_typed_find,
         checked_facts<E>()};
+    if constexpr (has_objects<E>)
+      out.make_object = typed_object<E>::make;
+    if constexpr (requires { E::indexes::index_types(); })
+      check_plain<E>();
     if constexpr (is_publisher<E>) {
       add_subscriptions(out, calls::subscriptions_of<E>{});
       out.publishes = calls::names_in(calls::publications_of<E>{});
@@ -238,15 +231,18 @@ private:
     return run(current, notice);
   }
 
-  // The state is parsed for each handler, so a failure needs no rollback.
+  // A plain state is parsed for each handler, so a failure needs no rollback.
   template <class M>
   static errc run(turn& current, const M& message) try {
     using result = result_of<E, M>;
     constexpr bool has_value = !std::is_void_v<typename result::value>;
-    auto& state = parse_reusing<state_type, E>(current.state);
     E object;
-    static_cast<base&>(object).turn_ = &current;
-    static_cast<base&>(object).state_ = &state;
+    base& parts = object;
+    parts.turn_ = &current;
+    if constexpr (has_objects<E>)
+      parts.follow_object();
+    else
+      parts.state_ = &parse_reusing<state_type, E>(current.state);
     std::conditional_t<has_handler<const E, M>, const E, E>& target = object;
     if constexpr (result::can_reject) {
       auto answer = target.on(message);
@@ -261,8 +257,9 @@ private:
     } else {
       target.on(message);
     }
-    if (current.edited)
-      encode(state, current.new_state);
+    if constexpr (!has_objects<E>)
+      if (current.edited)
+        encode(*parts.state_, current.new_state);
     return errc::none;
   } catch (const call_error& error) {
     if (error.code() != errc::rejected)
@@ -277,7 +274,7 @@ private:
   static std::shared_ptr<void> start_typed_find(procedure_port& port,
                                                 std::string_view request) {
     static const entity_type outline{
-        E::name, name_of<state_type>(), {}, {}, indexes_of<E>()};
+        E::name, name_of<saved_type>(), {}, {}, indexes_of<E>()};
     return start_find(outline, port, request);
   }
 

@@ -500,6 +500,20 @@ TROUPE_CONDITION(partitions_congested, urgent,
                  "backpressure in {count} of its partitions",
                  messages_overdue.remedy);
 TROUPE_CONDITION(
+    objects_unreadable, urgent,
+    "on {node}, the program cannot load the objects of {count} entities of "
+    "region {region}, so their handlers fail",
+    "run a release that has an apply for each stored event and knows all their "
+    "fields; or else import or erase these entities");
+TROUPE_CONDITION(
+    objects_degraded, warning,
+    "on {node}, the objects of {count} entities of region {region} are slow or "
+    "too large",
+    "reject before persist, and use undos in transactions; raise "
+    "entity_memory, "
+    "or divide the object among several keys; correct a load or save that "
+    "fails or hangs");
+TROUPE_CONDITION(
     reply_quota_reached, urgent,
     "on {node}, region {region} refuses new idempotency keys for {count} of "
     "its entities, whose recorded replies have reached the quota",

@@ -107,10 +107,19 @@ struct stored_decision {
   TROUPE_FIELD(std::string, obstacle, .if_default = omit){};
 };
 
+struct entity_object {
+  TROUPE_MESSAGE(entity_object, "EntityObject");
+  TROUPE_FIELD(std::uint64_t, snapshot_bytes){};
+  TROUPE_FIELD(std::uint64_t, event_bytes){};  // since the snapshot
+  TROUPE_FIELD(std::uint64_t, memory_bytes){}; // 0: it is not in memory
+};
+
 struct entity_view {
   TROUPE_MESSAGE(entity_view, "Entity");
   TROUPE_FIELD(bool, stored){};
   TROUPE_FIELD(entity_item, state){};
+  /// If `state` is the saved form of an object.
+  TROUPE_FIELD(std::optional<entity_object>, object, .if_default = omit){};
   TROUPE_FIELD(std::vector<entity_map>, maps){};
   TROUPE_FIELD(std::vector<entity_item>, timers){};
   TROUPE_FIELD(std::vector<entity_item>, effects){};
@@ -187,6 +196,8 @@ struct export_header {
   TROUPE_FIELD(std::uint64_t, omitted_messages, .if_default = omit){};
   TROUPE_FIELD(std::uint64_t, omitted_effects, .if_default = omit){};
   TROUPE_FIELD(std::optional<std::uint32_t>, missed, .if_default = omit){};
+  /// The objects that the page lacks: each key, and why it cannot be loaded.
+  TROUPE_FIELD(std::vector<std::string>, unreadable, .if_default = omit){};
 };
 
 struct records_imported {

@@ -268,9 +268,9 @@ const option_row rows[] = {
         "crash_reports", "true or false", 0, 0, here,
         "Handle fatal signals to name and contain crashing code; turn it off "
         "if the program recovers from such signals"),
-    row_of<&c::entity_memory>(
-        "entity_memory", "bytes", 0, 1ull << 40, here,
-        "Memory for durable entities: their cache and the store's buffers"),
+    row_of<&c::entity_memory>("entity_memory", "bytes", 0, 1ull << 40, here,
+                              "Memory for entities: their objects, their cache "
+                              "and the store's buffers"),
     row_of<&c::once_memory>(
         "once_memory", "bytes", 4096, 1ull << 40, here,
         "Memory for the IDs and replies that `once` remembers on this node; "

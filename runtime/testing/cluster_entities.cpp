@@ -91,7 +91,10 @@ region cluster::add_entity(const entities::entity_type& type,
   if (role != entities::presence::host)
     throw std::logic_error{"all nodes of a test cluster host an entity type: "
                            "limit its owners with entity_options::roles"};
-  auto add_to = [&type, options](process& node) {
+  auto add_to = [&type, options, &all = *impl_](process& node) {
+    if (all.options_.checks_replay)
+      entities_of(node).check_replay =
+          std::bind_front(&impl::check_object, &all);
     return entities_of(node).add_type(
         type, entities::region_options_of(options).partitions, 0);
   };

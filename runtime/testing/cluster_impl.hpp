@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <troupe/cluster/entity/format/object.hpp>
 #include <troupe/runtime/testing/cluster.hpp>
 #include <troupe/runtime/testing/process.hpp>
 #include <troupe/runtime/testing/region.hpp>
@@ -126,6 +127,12 @@ public:
   };
   std::map<std::pair<std::size_t, partition_key>, unchecked> unchecked_;
   std::map<partition_key, std::size_t> replayed_bytes_; // in the last check
+  /// Compares an entity's object with its replay, and sets `mismatch_`.
+  void check_object(
+      const entities::entity_type& type, const std::string& key,
+      const entities::object& live,
+      const std::function<std::unique_ptr<entities::object>()>& replay);
+  std::string mismatch_; // the run throws it
 
 private:
   void go_on_stopping();

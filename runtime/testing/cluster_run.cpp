@@ -82,6 +82,8 @@ bool cluster::impl::run_while(const std::function<bool()>& goes_on,
     }
     if (!refusal_.empty())
       throw std::logic_error{std::exchange(refusal_, {})};
+    if (!mismatch_.empty())
+      throw replay_mismatch{std::exchange(mismatch_, {})};
     go_on_stopping();
     if (time_.now() != std::exchange(instant, time_.now()))
       steps = 0;

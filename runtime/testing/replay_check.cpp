@@ -1,4 +1,5 @@
-// Compares the state of durable partitions with the replay of their logs.
+// Compares the states of durable partitions, and the objects of entities, with
+// the replay of their events.
 #include <algorithm>
 #include <array>
 #include <future>
@@ -8,6 +9,8 @@
 #include <troupe/actors/partition/partition_runtime.hpp>
 #include <troupe/actors/partition/recovery.hpp>
 #include <troupe/actors/payload/packed_state.hpp>
+#include <troupe/actors/payload/protobuf_types.hpp>
+#include <troupe/cluster/entity/format/entity_type.hpp>
 #include <troupe/cluster/text.hpp>
 #include <troupe/runtime/testing/cluster_impl.hpp>
 
@@ -113,7 +116,33 @@ void region::compare_replays(const google::protobuf::Message* type) const {
 
 // -- by default ---------------------------------------------------------------
 
-// Entities have checks of their own.
+// A `save` that fails is no fault of the replay, and has a report of its own.
+void cluster::impl::check_object(
+    const entities::entity_type& type, const std::string& key,
+    const entities::object& live,
+    const std::function<std::unique_ptr<entities::object>()>& replay) {
+  std::optional<std::string> current;
+  std::string text;
+  try {
+    current = live.save();
+    auto replayed = replay()->save();
+    if (type.state_type != "google.protobuf.BytesValue")
+      text =
+          difference_of(*current, replayed, find_message_type(type.state_type));
+    else if (!have_same_bytes(*current, replayed))
+      text = difference_of(*current, replayed, nullptr);
+  } catch (const std::exception& error) {
+    if (current)
+      text = std::string{"its replay fails: "} + error.what();
+  }
+  if (!text.empty() && mismatch_.empty())
+    mismatch_ = "a crash would change the entity '" + for_people(key, 200)
+                + "' of " + std::string{type.name} + ": " + text
+                + "; change an object only in apply, and only from the event's "
+                  "data, and let save and load keep all of it";
+}
+
+// Entities have the check above.
 void cluster::impl::handled(std::size_t node, partition_endpoint& actor) {
   auto& region = actor.region();
   auto hosted = regions_.find(region.name);

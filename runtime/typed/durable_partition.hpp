@@ -12,72 +12,17 @@
 
 #include <caf/detail/scope_guard.hpp>
 
-#include <troupe/runtime/typed/overloads.hpp>
+#include <troupe/runtime/call/event_state.hpp>
 #include <troupe/runtime/typed/typed_partition.hpp>
 
 namespace troupe {
 
 namespace detail {
 
-/// A protobuf state is changed by its actor's static `apply`, and any other by
-/// its own. The key is optional.
-template <class Actor, class State, class... Args>
-concept applies_with =
-    (calls::protobuf_message<State>
-     && requires(State & state, const Args&... args) {
-          Actor::apply(state, args...);
-        })
-    || (!calls::protobuf_message<State>
-        && requires(State & state, const Args&... args) {
-             state.apply(args...);
-           });
-
-template <class Actor, class State, class Event>
-concept applies = applies_with<Actor, State, std::string,
-                               Event> || applies_with<Actor, State, Event>;
-
-template <class Actor, class State, class Event>
-decltype(auto) apply_event(State& state, const std::string& key,
-                           const Event& event) {
-  auto call = [&](const auto&... args) -> decltype(auto) {
-    if constexpr (calls::protobuf_message<State>)
-      return Actor::apply(state, args...);
-    else
-      return state.apply(args...);
-  };
-  if constexpr (applies_with<Actor, State, std::string, Event>)
-    return call(key, event);
-  else
-    return call(event);
-}
-
-/// What `persist` returns for this result of `apply`. Nothing that it returns
-/// can change the state.
-template <class T>
-struct read_only : std::type_identity<T> {};
-template <class T>
-struct read_only<T&> : std::type_identity<const T&> {};
-template <class T>
-struct read_only<T*> : std::type_identity<const T*> {};
-
-template <class Actor, class State, class Event>
-using persist_result = typename read_only<decltype(apply_event<Actor>(
-    std::declval<State&>(), {}, std::declval<const Event&>()))>::type;
-
 template <class T>
 using result_slot = std::optional<
     std::conditional_t<std::is_reference_v<T>,
                        std::reference_wrapper<std::remove_reference_t<T>>, T>>;
-
-template <class State>
-using snapshot_of = decltype(std::declval<const State&>().save());
-
-template <class State>
-concept saves_itself = requires(State& state, const snapshot_of<State>& saved) {
-  requires std::is_same_v<snapshot_of<State>, std::string> || calls::
-      protobuf_message<snapshot_of<State>>;
-  state.load(saved);
-};
 
 template <class Actor>
 struct event_finder;
@@ -234,23 +179,7 @@ struct event_finder {
   }
 
   static void register_all(base& self) {
-    using probe = overload_probe<event_finder>;
-    using key = const std::string&;
-    if constexpr (calls::protobuf_message<state>) {
-      (void) requires(state & x, key k) {
-        Actor::apply(x, k, {probe{}});
-      };
-      (void) requires(state & x) {
-        Actor::apply(x, {probe{}});
-      };
-    } else {
-      (void) requires(state & x, key k) {
-        x.apply(k, {probe{}});
-      };
-      (void) requires(state & x) {
-        x.apply({probe{}});
-      };
-    }
+    find_events<event_finder, Actor, state>();
     for (auto add : overloads_of<event_finder>())
       add(self);
   }

@@ -73,6 +73,9 @@ public:
   /// `subscribe`.
   template <calls::entity_class E>
   void watch(const any_actor& actor, std::string_view key) {
+    static_assert(calls::protobuf_message<typename E::state_type>,
+                  "watches need a plain protobuf state: subscribe to this "
+                  "entity's publications instead");
     auto request = make_request<E>(kind::watch, actor, key);
     request.type = calls::name_of<typename E::state_type>();
     submit(std::move(request));

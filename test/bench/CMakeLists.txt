@@ -74,6 +74,12 @@ foreach(name catalog jobs)
 endforeach()
 
 # Part of every build, because the linter needs the generated header.
+add_library(bench_order_book STATIC ${PROJECT_SOURCE_DIR}/samples/exchange/order_book.cpp)
+troupe_protobuf(TARGET bench_order_book ROOT ${PROJECT_SOURCE_DIR}/samples/exchange)
+troupe_bench(objects objects_bench.cpp bench_order_book troupe_entities bench_load)
+target_include_directories(bench_objects PRIVATE ${PROJECT_SOURCE_DIR})
+
+# Part of every build, because the linter needs the generated header.
 add_library(bench_topics_protos STATIC)
 troupe_protobuf(TARGET bench_topics_protos ROOT topics)
 # The package redis-server would start a service. This is its program by another name.

@@ -6,6 +6,7 @@ add_dependencies(entity_node troupectl)
 add_cluster_test(entity_process process_test.py)
 add_cluster_test(entity_pending pending_test.py)
 add_cluster_test(entity_catalog catalog_test.py)
+add_cluster_test(entity_objects objects_test.py)
 
 add_test(NAME entity_compile_errors
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compile_errors.py ${CMAKE_CXX_COMPILER}
@@ -14,14 +15,15 @@ add_test(NAME entity_compile_errors
 set_tests_properties(entity_compile_errors PROPERTIES LABELS unit TIMEOUT ${time_limit})
 
 if(TROUPE_BUILD_SAMPLES)
-  add_test(NAME tickets_simulated COMMAND ${launch} $<TARGET_FILE:tickets_test>)
-  add_test(NAME shop_simulated COMMAND ${launch} $<TARGET_FILE:shop_test>)
-  add_test(NAME rooms_simulated COMMAND ${launch} $<TARGET_FILE:rooms_test>)
-  set_tests_properties(tickets_simulated shop_simulated rooms_simulated PROPERTIES
-    LABELS actor TIMEOUT ${time_limit})
+  foreach(name tickets shop rooms exchange)
+    add_test(NAME ${name}_simulated COMMAND ${launch} $<TARGET_FILE:${name}_test>)
+    set_tests_properties(${name}_simulated PROPERTIES LABELS actor TIMEOUT ${time_limit})
+  endforeach()
   add_test(NAME tickets
     COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/tickets/run ${PROJECT_BINARY_DIR} 60)
-  set_tests_properties(tickets PROPERTIES
+  add_test(NAME exchange
+    COMMAND ${launch} ${PROJECT_SOURCE_DIR}/samples/exchange/run ${PROJECT_BINARY_DIR} 20)
+  set_tests_properties(tickets exchange PROPERTIES
     LABELS chaos TIMEOUT ${time_limit} PROCESSORS 2 COST 500)
-  long_only(tickets)
+  long_only(tickets exchange)
 endif()

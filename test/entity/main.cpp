@@ -17,6 +17,24 @@ struct sender : troupe::entity<sender, probe::Record> {
   void on(const probe::Note& note) { send<absent>(key(), note); }
 };
 
+struct text {
+  std::size_t apply(const probe::Note& m) { return (all += m.from()).size(); }
+  std::string save() const { return all; }
+  void load(const std::string& saved) { all = saved; }
+
+  std::string all;
+};
+
+struct diary : troupe::entity<diary, text> {
+  static constexpr auto name = "diary";
+  using api = troupe::messages<probe::Note>;
+  probe::Count on(const probe::Note& note) {
+    probe::Count count;
+    count.set_steps(persist(note));
+    return count;
+  }
+};
+
 int main(int argc, char** argv) {
   std::optional<probe::broken_handlers> broken;
   return troupe::run(argc, argv, [&](troupe::program& app) {
@@ -30,6 +48,8 @@ int main(int argc, char** argv) {
       });
     if (app.setting("sender", false))
       app.host<sender>({1});
+    if (app.setting("diaries", false))
+      app.host<diary>({1});
     if (app.setting("broken", false))
       broken.emplace();
     app.on_event([](const troupe::event& event) {

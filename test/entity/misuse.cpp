@@ -62,6 +62,30 @@ struct careless : troupe::entity<careless, Record> {
   }
 };
 
+struct tally {
+  void apply(const Step&);
+  Record save() const;
+  void load(const Record&);
+};
+
+struct with_object : troupe::entity<with_object, tally> {
+  static constexpr auto name = "with_object";
+  using api = troupe::messages<Step, Read>;
+  void on(const Step& m) {
+    persist(m);
+#ifdef MISTAKES
+    edit();           // error: only events change an object
+    state().apply(m); // error: const
+    persist(Note{});  // error: with a public apply
+#endif
+  }
+  void on(const Read&) const {
+#ifdef MISTAKES
+    persist(Step{}); // error: a const handler cannot persist
+#endif
+  }
+};
+
 #ifdef MISTAKES
 auto write_through(troupe::read_context cx) {
   return cx.call<correct>("k", Step{}); // error: only const handlers
@@ -71,11 +95,13 @@ auto write_through(troupe::read_context cx) {
 void set_up(troupe::program& app) {
   app.host<correct>();
   app.host<careless>();
+  app.host<with_object>();
 #ifdef MISTAKES
   app.tell<correct>("k", Count{}); // error: does not accept this message type
   app.tell<correct>("k", Note{});  // error: `internal` list
   app.host<with_member>();         // error: must have no data members
   app.host<without_handler>();     // error: needs exactly one public handler
   app.host<awaiting>();            // error: only a procedure can co_await
+  app.mirror<with_object>("m", [](auto&) {}); // error: need a plain protobuf
 #endif
 }

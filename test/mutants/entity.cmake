@@ -159,8 +159,9 @@ set(views "views: they follow*")
 set(serial "*strictly serializable*")
 # INV-VIEW-1
 mutant(view_ignores_erasure sim_entity cluster/entity/execution/change_set.cpp
-  "data_.replace_state(key, stored_, std::nullopt)"
-  "data_.states().replace(key, stored_, std::nullopt)" ${views})
+  "data_.replace_state(key, stored_,"
+  "if (!edited) data_.states().replace(key, stored_, {}); else data_.replace_state(key, stored_,"
+  ${views})
 mutant(view_pass_misses_changes sim_entity cluster/entity/store/view_table.cpp
   "one->is_outside_pass(key)" "false" ${views})
 # INV-VIEW-2
@@ -228,7 +229,7 @@ mutant(child_overlooks_its_holds sim_entity cluster/entity/store/store_format.cp
 mutant(call_passes_a_hold sim_entity cluster/entity/host/host.cpp
   "(is_read && !is_gated)" "is_read" ${serial})
 mutant(timer_passes_a_hold sim_entity cluster/entity/execution/timer_runner.cpp
-  "!data_.holds().has(key)" "true" ${serial})
+  "!context_.is_busy(key)" "true" ${serial})
 # INV-TX-4
 mutant(any_finish_ends_a_hold sim_entity cluster/entity/transactions/open_step.hpp
   "plan.id == transaction.value_or(plan.id)" "true"

@@ -46,6 +46,11 @@ struct region_meter {
   number cache_bytes{0};    // including clients' stored replies
   number entities{0};       // that have a stored state
   number uncounted{0};      // partitions that are still counting them
+  number objects{0};        // in memory
+  number object_bytes{0};
+  number object_loads{0};
+  number object_rebuilds{0};
+  number object_snapshots{0};
 
   // Of this node's partitions as publishers.
   sharded_counter publications;

@@ -166,12 +166,16 @@ private:
                               + reply.omitted_effects());
     page_.MergeFrom(reply);
     bytes_ += result.bytes.size();
-    std::uint32_t count = reply.keys_size() + reply.records_size();
+    std::uint32_t count =
+        reply.keys_size() + reply.records_size() + reply.unreadable_size();
     request_.set_limit(request_.limit() - std::min(count, request_.limit()));
+    // An export waits for a large object, and its caller paces the requests.
+    bool waits = count == 0 && request_.records() && !part.from.empty()
+                 && part.from == reply.next();
     part.from = reply.next();
     if (part.from.empty())
       cursor_.open.pop_back();
-    if (!cursor_.is_done() && has_room())
+    if (!cursor_.is_done() && !waits && has_room())
       return ask_partition();
     finish();
   }
@@ -220,12 +224,12 @@ std::shared_ptr<void> start_scan(procedure_port& port,
 }
 
 call scan_call(std::string_view region, std::string_view prefix,
-               std::string_view cursor) {
+               std::string_view cursor, bool with_states) {
   proto::ScanEntities request;
   request.set_prefix(std::string{prefix});
   request.set_from(std::string{cursor});
   request.set_limit(page_keys_max);
-  request.set_with_states(true);
+  request.set_with_states(with_states);
   return {.kind = item_kind::control,
           .region = region,
           .type = scan_type,

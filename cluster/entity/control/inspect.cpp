@@ -2,6 +2,7 @@
 #include <troupe/cluster/entity/host/control_call.hpp>
 #include <troupe/cluster/entity/jobs/job_report.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
+#include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {
 
@@ -96,16 +97,38 @@ void inspect_steps(host_parts& host, std::string_view key,
   }
 }
 
+void inspect_object(host_parts& host, std::string_view key,
+                    proto::EntityDetails& to) {
+  auto head = host.context.object_records.head_of(key);
+  auto& shown = *to.mutable_object();
+  shown.set_snapshot_bytes(head.snapshot_bytes);
+  shown.set_event_bytes(head.event_bytes);
+  if (!host.transfers)
+    return shown.set_remark("another release has stored it as an object");
+  if (auto* cached = host.context.objects->cache().find(key))
+    shown.set_memory_bytes(cached->bytes);
+  auto form = host.transfers->small_form(key, shown_object_bytes);
+  if (!form)
+    shown.set_remark("this program cannot read it: "
+                     + for_people(form.error()));
+  else if (!*form)
+    shown.set_remark("it is too large to show; troupectl export has it");
+  else
+    to.mutable_state()->set_payload(**std::move(form));
+}
+
 } // namespace
 
 control_reply inspect_entity(host_parts& host, const batch_item& call) {
   auto key = call.key;
   proto::EntityDetails details;
   details.mutable_state()->set_type(std::string{host.context.type.state_type});
-  if (auto state = host.data.states().find(key)) {
-    details.set_stored(true);
+  auto state = host.data.states().find(key);
+  details.set_stored(state.has_value());
+  if (host.transfers || (state && object_head::is_head(*state)))
+    inspect_object(host, key, details);
+  else if (state)
     details.mutable_state()->set_payload(std::string{*state});
-  }
   inspect_steps(host, key, details);
   item_list timers{details.mutable_timers()};
   for (auto& [name, fires_at] : host.data.timers().of(key)) {

@@ -5,10 +5,24 @@
 
 #include <troupe/cluster/entity/host/control_call.hpp>
 #include <troupe/cluster/entity/store/map_changes.hpp>
+#include <troupe/cluster/text.hpp>
 
 namespace troupe::entities {
 
 namespace {
+
+std::string about_key(std::string_view key, std::string_view text) {
+  return "key '" + for_people(key, 200) + "': " + for_people(text, 500);
+}
+
+std::string_view plain_state(std::string_view key, std::string_view state) {
+  if (object_head::is_head(state))
+    throw handler_refusal{
+        {errc::conflict,
+         about_key(key, "another release has stored it as an object"),
+         {}}};
+  return state;
+}
 
 class page_builder {
 public:
@@ -27,7 +41,7 @@ public:
         return true;
       bytes_ += page.add_keys()->assign(key).size();
       if (request_.with_states())
-        bytes_ += page.add_states()->assign(state).size();
+        bytes_ += page.add_states()->assign(plain_state(key, state)).size();
       return true;
     };
     if (request_.held())
@@ -38,12 +52,17 @@ public:
   }
 
   // Timers come last, so that an imported timer finds its entity complete.
-  void export_records(std::string_view state_type) {
+  void export_records(std::string_view state_type, object_transfers* objects) {
     if (request_.from().empty())
       count_omitted();
-    export_table("1", table::states, [&](auto key, auto state) {
-      add_record(key, state_type, state);
-    });
+    if (!objects)
+      export_table("1", table::states, [&](auto key, auto state) {
+        add_record(key, state_type, plain_state(key, state));
+      });
+    else if (request_.from().starts_with('0'))
+      export_large_object(state_type, *objects);
+    else if (request_.from() < "2")
+      export_objects(state_type, *objects);
     export_table("2", table::map_entries,
                  [&](auto key, auto value) { add_map_entry(key, value); });
     export_timers();
@@ -125,6 +144,55 @@ private:
                          });
   }
 
+  // A large object ends the page, and continues in the section "0".
+  void export_objects(std::string_view type, object_transfers& objects) {
+    constexpr std::size_t effort = 4; // of a replay, beside that of a copy
+    auto from = request_.from().empty() ? "" : request_.from().substr(1);
+    for (std::optional<std::string> key;; from = *key + '\0') {
+      std::size_t cost = 0;
+      key.reset();
+      data_.states().scan(from, {}, [&](auto name, auto state) {
+        key = name;
+        cost = object_head::from(state).cost();
+        return false;
+      });
+      if (!key || !has_room("1", *key))
+        return;
+      if (!own_.has(*key))
+        continue;
+      auto form =
+          objects.small_form(*key, effort * data_.limits.small_object_bytes);
+      if (!form)
+        page.add_unreadable(about_key(*key, form.error()));
+      else if (*form)
+        add_record(*key, type, **form);
+      else
+        return page.set_next(joined_fields('0', *key, 0, 0));
+      bytes_ += (effort - 1) * cost;
+    }
+  }
+
+  void export_large_object(std::string_view type, object_transfers& objects) {
+    object_transfers::position at;
+    if (auto from = std::string_view{request_.from()}.substr(1);
+        !take_fields(from, at.key, at.id, at.offset))
+      throw handler_refusal{
+          {errc::malformed_message, "the scan's cursor is not valid", {}}};
+    page.set_next('1' + at.key + '\0');
+    if (!own_.has(at.key))
+      return;
+    auto found = objects.read(at);
+    if (!found)
+      return page.add_unreadable(about_key(at.key, found.error()));
+    if (auto& record = found->record) {
+      record->set_key(at.key);
+      record->mutable_type()->assign(type);
+      *page.add_records() = *std::move(record);
+    }
+    if (auto& next = found->next)
+      page.set_next(joined_fields('0', next->key, next->id, next->offset));
+  }
+
   proto::EntityRecord& add_record(std::string_view key, std::string_view type,
                                   std::string_view value) {
     bytes_ += key.size() + value.size();
@@ -195,25 +263,34 @@ private:
 } // namespace
 
 proto::EntityPage page_of(store& data, const entity_type& type, key_range own,
-                          const proto::ScanEntities& request) {
+                          const proto::ScanEntities& request,
+                          object_transfers* objects) {
+  if (objects && request.with_states())
+    throw handler_refusal{{errc::conflict,
+                           "the states of entity '" + std::string{type.name}
+                               + "' are objects, so a scan lists only its keys",
+                           {}}};
   page_builder builder{data, own, request};
   if (request.modulus() < own.modulus) // [INV-SPLIT-7]
     builder.page.set_is_split(true);
   else if (request.records())
-    builder.export_records(type.state_type);
+    builder.export_records(type.state_type, objects);
   else
     builder.list_keys();
   return std::move(builder.page);
 }
 
-control_reply scan_entities(host_parts& host, const batch_item& call) {
+control_reply scan_entities(host_parts& host, const batch_item& call) try {
   auto request = request_of<proto::ScanEntities>(call);
   if (!request)
     return unknown_command;
   key_range own{host.config.partition, host.splits.modulus()};
   if (request->modulus() > own.modulus)
     return is_being_split;
-  return page_of(host.data, host.context.type, own, *request);
+  return page_of(host.data, host.context.type, own, *request,
+                 host.transfers ? &*host.transfers : nullptr);
+} catch (const handler_refusal& error) {
+  return {error.code, error.what()};
 }
 
 } // namespace troupe::entities

@@ -19,6 +19,10 @@ static errc store_record(turn& current, std::string_view request) {
     current.set_timer(at.name(), wall_time{milliseconds{at.due_ms()}},
                       milliseconds{at.period_ms()}, record.type(),
                       std::move(value));
+  } else if (record.has_piece()) {
+    throw handler_refusal{{errc::message_too_large,
+                           "only an entity type with objects takes pieces",
+                           {}}};
   } else {
     current.edited = true;
     current.new_state = std::move(value);
@@ -36,6 +40,12 @@ control_reply import_record(host_parts& host, const batch_item& call) {
   static constexpr method import{
       .request_type = import_type, .reply_type = {}, .handler = store_record};
   interrupt_subscribers(host, call.key);
+  if (auto record =
+          host.transfers ? request_of<proto::EntityRecord>(call) : std::nullopt;
+      record && !record->has_entry() && !record->has_timer()) {
+    auto why = host.transfers->import_record(call.key, *record);
+    return {why.code, why.detail};
+  }
   return host.handlers.call(call, &import);
 }
 

@@ -106,9 +106,10 @@ bool is_position(std::string_view text) {
   return !text.empty() && scrub_page::letters.contains(text[0]);
 }
 
-// Both may have copies of erased entities, and both end soon.
+// Each may have copies of erased entities, and ends soon.
 bool must_wait(host_parts& host) {
-  return !host.splits.is_settled() || host.data.jobs().is_erasing();
+  return !host.splits.is_settled() || host.data.jobs().is_erasing()
+         || host.context.object_records.is_erasing();
 }
 
 void scrub(host_parts& host, scrub_page& page,

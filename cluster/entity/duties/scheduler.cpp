@@ -68,6 +68,8 @@ auto scheduler::time_to_open(const std::string& line) -> time {
     return open_if(line != data_.pauses().line());
   case line_kind::held:
     return time::max();
+  case line_kind::object:
+    return open_if(!context_.objects || context_.objects->is_open(line));
   default:
     return {};
   }

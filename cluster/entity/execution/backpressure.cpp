@@ -222,12 +222,43 @@ std::string backpressure::throttle(const excess& output,
     return throttled;
   auto now = context_.now.steady;
   std::erase_if(passes_at_, [&](auto& one) { return one.second <= now; });
+  passes_at_[output.backlog] = now + pause_after(output);
+  return {};
+}
+
+auto backpressure::pause_after(const excess& output) -> time {
   auto share = static_cast<double>(output.bytes)
                / static_cast<double>(data_.backlog_bytes_max());
-  std::chrono::duration<double> pause{std::min(
-      60.0, std::ldexp(8 * share, 3 * of_backlog(output.backlog).level))};
-  passes_at_[output.backlog] = now + std::chrono::ceil<time>(pause);
-  return {};
+  return std::chrono::ceil<time>(std::chrono::duration<double>{std::min(
+      60.0, std::ldexp(8 * share, 3 * of_backlog(output.backlog).level))});
+}
+
+void backpressure::charge(std::string_view key, std::string_view type,
+                          const excess& output) {
+  auto now = context_.now.steady;
+  std::erase_if(debts_, [&](auto& one) { return one.second.paid_at <= now; });
+  auto& owed = debts_[joined_fields(key, type)];
+  owed = {output.backlog, std::max(owed.paid_at, now) + pause_after(output)};
+}
+
+// With a little credit, an occasional excess refuses none of the other calls.
+auto backpressure::find_debt(std::string_view key, std::string_view type)
+    -> const debt* {
+  constexpr std::chrono::milliseconds credit{100};
+  auto found = debts_.find(joined_fields(key, type));
+  if (found == debts_.end())
+    return nullptr;
+  auto left = found->second.paid_at - context_.now.steady;
+  if (left > time{} && of_backlog(found->second.backlog).level > 0)
+    return left > credit ? &found->second : nullptr;
+  debts_.erase(found);
+  return nullptr;
+}
+
+std::string backpressure::throttle(const debt& unpaid) {
+  auto& at = passes_at_[unpaid.backlog];
+  at = std::max(at, unpaid.paid_at);
+  return '\1' + unpaid.backlog;
 }
 
 // -- other partitions ---------------------------------------------------------

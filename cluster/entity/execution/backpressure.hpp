@@ -48,6 +48,21 @@ public:
   std::string throttle(const excess& output, std::size_t inbox_bytes);
   time time_to_pass(std::string_view throttled);
 
+  /// Output that was kept despite its excess. It limits the rate of its key and
+  /// message type to that of slowed messages.
+  struct debt {
+    std::string backlog;
+    time paid_at{};
+  };
+  void charge(std::string_view key, std::string_view type,
+              const excess& output);
+  /// Null if such a handler may run.
+  const debt* debt_of(std::string_view key, std::string_view type) {
+    return debts_.empty() ? nullptr : find_debt(key, type);
+  }
+  /// What a message must wait for until the debt is paid.
+  std::string throttle(const debt& unpaid);
+
   void reported(const outgoing& entry, pressure found);
   /// Also forgets the marks if none has been needed for a while.
   std::vector<outgoing_ptr> take_probes();
@@ -65,6 +80,8 @@ private:
   };
 
   bool is_calm();
+  time pause_after(const excess& output);
+  const debt* find_debt(std::string_view key, std::string_view type);
   pressure of_queue(const queue& one);
   std::size_t target_limit() const;
   pressure of_target(const queue_id& like, std::size_t bytes,
@@ -77,6 +94,7 @@ private:
   text_map<std::string> feeders_;       // by key: the backlog
   text_map<std::string> feeding_types_; // likewise, if a whole partition has it
   text_map<time> passes_at_;            // by backlog
+  text_map<debt> debts_;                // by key and type
 };
 
 } // namespace troupe::entities

@@ -9,10 +9,13 @@
 
 namespace troupe::entities {
 
-change_set::change_set(store& data, host_environment& environment,
-                       wall_time time)
-    : data_(data), environment_(environment) {
-  now = time;
+change_set::change_set(host_context& context)
+    : data_(context.data),
+      environment_(context.environment),
+      object_records_(context.object_records) {
+  if (context.objects)
+    object_.emplace(*context.objects, *environment_.for_objects, data_, key,
+                    output_bytes_);
 }
 
 void change_set::begin(std::string_view entity_key) {
@@ -20,6 +23,8 @@ void change_set::begin(std::string_view entity_key) {
   stored_ = data_.states().find(entity_key);
   state = stored_.value_or("");
   maps_.reset();
+  if (object_)
+    object_->begin();
   edited = erased_ = false;
   reply.clear();
   timers_.clear();
@@ -45,6 +50,8 @@ errc change_set::run(const method& to, std::string_view request) {
       check_timer_count();
       if (maps_)
         maps_->check_limits();
+      if (object_)
+        object_->end_handler();
       return errc::none;
     }
     code = errc::rejected;
@@ -93,16 +100,20 @@ void change_set::carry_on() {
 }
 
 std::string change_set::save() const {
-  auto out =
-      joined_fields(edited, erased_, edited ? new_state : std::string_view{},
-                    timers_.size(), sends_.size() + publications_.size());
+  std::vector<outgoing> events;
+  if (object_ && !object_->events().empty())
+    events.push_back(
+        {.to = {target_kind::object}, .payload = object_->events()});
+  auto out = joined_fields(
+      edited, erased_, edited ? new_state : std::string_view{}, timers_.size(),
+      sends_.size() + publications_.size() + events.size());
   for (auto& [name, change] : timers_) {
     put_fields(out, name, change.has_value());
     if (change)
       put_fields(out, change->due, change->period, change->type,
                  change->payload, change->trace.packed());
   }
-  for (auto* list : {&sends_, &publications_})
+  for (auto* list : {&sends_, &publications_, &std::as_const(events)})
     for (auto& x : *list)
       put_fields(out, x.to.text(), x.key, x.type, x.payload, x.sender,
                  x.trace.packed());
@@ -131,22 +142,48 @@ void change_set::load(std::string_view saved) {
     read_fields(saved, to, x.key, x.type, x.payload, x.sender);
     x.to = destination::from(to);
     x.trace = read_trace(saved);
-    (x.to.kind == target_kind::topic ? publications_ : sends_)
-        .push_back(std::move(x));
+    if (x.to.kind == target_kind::object && object_)
+      object_->load(x.payload);
+    else if (x.to.kind == target_kind::object)
+      held_events_ = std::move(x.payload);
+    else
+      (x.to.kind == target_kind::topic ? publications_ : sends_)
+          .push_back(std::move(x));
   }
   if (!saved.empty())
     maps().load(saved);
 }
 
+void change_set::commit_state() {
+  if (stored_ && object_head::is_head(*stored_)) [[unlikely]]
+    object_records_.add_chore(key);
+  data_.replace_state(key, stored_,
+                      edited ? record_value{new_state} : std::nullopt);
+  data_.watches.changed(key);
+}
+
+// An entity with maps has a state, so that scans list it.
+void change_set::commit_maps() {
+  if (!maps_->commit() || data_.states().find(key))
+    return;
+  if (object_ && data_.has(capability::objects))
+    object_records_.append(key, {}, 0);
+  else
+    data_.replace_state(key, std::nullopt, "");
+}
+
 void change_set::commit(std::uint64_t timer_seed) {
-  if (edited)
-    data_.replace_state(key, stored_, new_state);
-  else if (erased_)
-    data_.replace_state(key, stored_, std::nullopt);
-  if (edited || erased_)
-    data_.watches.changed(key);
+  if (object_ && edited) // in the hold of a release with plain states
+    object_->forget();
+  if (object_ && !edited)
+    object_->commit(erased_);
+  else if (edited || erased_)
+    commit_state();
   if (maps_)
-    maps_->commit();
+    commit_maps();
+  // A program without objects commits the hold of one that has them.
+  if (!held_events_.empty()) [[unlikely]]
+    object_records_.append(key, std::exchange(held_events_, {}), 0);
   if (!timers_.empty())
     commit_timers(timer_seed);
   if (!publications_.empty())
@@ -289,6 +326,8 @@ void change_set::note_map(std::string_view name, unsigned line) {
 
 void change_set::erase() {
   maps().clear_all();
+  if (object_)
+    object_->erase();
   erased_ = true;
   edited = false;
   timers_.clear();

@@ -105,8 +105,18 @@ outcome executor::refuse(errc code, std::string text) {
   return {code, {}, current_.reply};
 }
 
+// Discarding it would cost the load of a large object. The key pays later.
+bool executor::keeps(const backpressure::excess& output,
+                     std::string_view type) {
+  if (!current_.is_costly_to_discard())
+    return false;
+  limiter_.charge(current_.key, type, output);
+  return true;
+}
+
 // Whether the output of a call may be committed.
-inline outcome executor::judge(const batch_item& item, errc code) {
+inline outcome executor::judge(const batch_item& item, errc code,
+                               std::string_view debtor) {
   if (code == errc::handler_failed)
     environment_.handler_failed(item.key, item.type, current_.reply);
   if (data_.bytes() > data_.bytes_max()
@@ -120,7 +130,7 @@ inline outcome executor::judge(const batch_item& item, errc code) {
     return {code, {}, current_.reply};
   if (!current_.sends().empty())
     if (auto excess = limiter_.check(item.key, current_.sends(), true);
-        excess.count > 0)
+        excess.count > 0 && !keeps(excess, debtor))
       return refuse(errc::overloaded,
                     limiter_.of_backlog(excess.backlog).cause);
   return {};
@@ -129,9 +139,12 @@ inline outcome executor::judge(const batch_item& item, errc code) {
 outcome executor::call(const batch_item& item, const method* to) {
   if (!to)
     return refuse(errc::unknown_type, explain_unaccepted(type_, item.type));
+  if (auto* debt = limiter_.debt_of(item.key, item.type))
+    return refuse(errc::overloaded, limiter_.of_backlog(debt->backlog).cause);
   auto measured = measure(item.key, item.type);
   begin(item.key);
-  if (auto result = judge(item, run(*to, item.payload, item.trace));
+  current_.refuse_growth();
+  if (auto result = judge(item, run(*to, item.payload, item.trace), item.type);
       result.code != errc::none)
     return result;
   commit();
@@ -139,7 +152,10 @@ outcome executor::call(const batch_item& item, const method* to) {
 }
 
 outcome executor::run_step(const batch_item& step, std::string& replies) {
+  if (auto* debt = limiter_.debt_of(step.key, prepare_type))
+    return refuse(errc::overloaded, limiter_.of_backlog(debt->backlog).cause);
   begin(step.key);
+  current_.refuse_growth();
   auto rest = step.payload;
   auto code = errc::none;
   step_call next;
@@ -159,7 +175,7 @@ outcome executor::run_step(const batch_item& step, std::string& replies) {
       return refuse(errc::message_too_large,
                     "the replies of the transaction have more than 1 MiB");
   }
-  return judge({.key = step.key, .type = next.type}, code);
+  return judge({.key = step.key, .type = next.type}, code, prepare_type);
 }
 
 void executor::commit_saved(std::string_view key, std::string_view output) {
@@ -193,6 +209,8 @@ bool executor::run_one_way(const batch_item& message) {
 
 auto executor::run_message(const batch_item& message, std::size_t inbox_bytes)
     -> verdict {
+  if (auto* debt = limiter_.debt_of(current_.key, message.type))
+    return {verdict::must_wait, limiter_.throttle(*debt)};
   if (!run_one_way(message))
     return {verdict::failed, current_.reply};
   auto excess = limiter_.check(current_.key, current_.sends(), false);
@@ -200,11 +218,14 @@ auto executor::run_message(const batch_item& message, std::size_t inbox_bytes)
     return {};
   limiter_.set_feeder(current_.key, message.type, excess.backlog);
   auto throttled = limiter_.throttle(excess, inbox_bytes);
-  return {throttled.empty() ? verdict::may_commit : verdict::must_wait,
-          throttled};
+  if (throttled.empty() || keeps(excess, message.type))
+    return {};
+  return {verdict::must_wait, throttled};
 }
 
 auto executor::run_timer(const timer& fired) -> verdict {
+  if (auto* debt = limiter_.debt_of(current_.key, fired.type))
+    return {verdict::must_wait, debt->backlog};
   current_.earliest_firing +=
       std::chrono::milliseconds{1}; // a loop leaves the step
   if (!run_one_way({.type = fired.type,
@@ -212,8 +233,9 @@ auto executor::run_timer(const timer& fired) -> verdict {
                     .trace = fired.trace.packed()}))
     return {verdict::failed, current_.reply};
   auto excess = limiter_.check(current_.key, current_.sends(), true);
-  return {excess.count > 0 ? verdict::must_wait : verdict::may_commit,
-          excess.backlog};
+  if (excess.count == 0 || keeps(excess, fired.type))
+    return {};
+  return {verdict::must_wait, excess.backlog};
 }
 
 } // namespace troupe::entities

@@ -26,7 +26,7 @@ public:
         type_(context.type),
         outbox_(sender),
         limiter_(limiter),
-        current_(data_, environment_, {}) {}
+        current_(context) {}
 
   /// Releases large buffers. Results of earlier calls become invalid.
   void trim();
@@ -58,7 +58,8 @@ private:
   errc run_traced(const method& to, std::string_view payload,
                   std::string_view trace);
   bool run_one_way(const batch_item& message);
-  outcome judge(const batch_item& item, errc code);
+  outcome judge(const batch_item& item, errc code, std::string_view debtor);
+  bool keeps(const backpressure::excess& output, std::string_view type);
   outcome refuse(errc code, std::string text);
 
   host_context& context_;

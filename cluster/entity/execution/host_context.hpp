@@ -1,6 +1,7 @@
 #pragma once
 
 #include <troupe/cluster/entity/execution/step_budget.hpp>
+#include <troupe/cluster/entity/objects/object_keeper.hpp>
 
 namespace troupe::entities {
 
@@ -22,6 +23,26 @@ struct host_context {
   std::uint32_t release = 0; // the cluster's
   step_budget budget{data, environment};
   std::optional<std::chrono::milliseconds> time_left{}; // of the current call
+
+  /// A program without objects may meet those of another release.
+  object_table object_records{data};
+  /// Null unless the entity type has objects.
+  const std::unique_ptr<object_keeper> objects =
+      type.make_object ? std::make_unique<object_keeper>(
+          data, object_records, type.make_object, *environment.for_objects,
+          now.steady)
+                       : nullptr;
+
+  /// No handler of the entity can run now: a transaction holds it, or its
+  /// object is not in memory yet. [INV-TX-3] [INV-OBJECT-4]
+  bool is_busy(std::string_view key) const {
+    return data.holds().has(key) || (objects && !objects->prepare(key));
+  }
+  /// Where its queues wait then.
+  std::string line_while_busy(std::string_view key) const {
+    return data.holds().has(key) ? line_name(line_kind::held)
+                                 : objects->line_for(key);
+  }
 
   /// Its receiver deduplicates by `message_origin`, and not by the entry's id.
   bool is_numbered(const outgoing& entry) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <troupe/cluster/entity/format/records.hpp>
+#include <troupe/cluster/entity/objects/object_environment.hpp>
 #include <troupe/cluster/load/load_probe.hpp>
 #include <troupe/cluster/topic/topic_table.hpp>
 #include <troupe/cluster/trace/span.hpp>
@@ -71,6 +72,8 @@ public:
   virtual void call_was_shed(std::string_view /*key*/) {}
   /// The partition's position in each stream, as a serialized StreamPlace.
   virtual text_map<std::string> feed_positions() { return {}; }
+  /// Null unless the entity type has objects.
+  object_environment* for_objects = nullptr;
   /// Null unless the entity type has subscriptions.
   topics::topic_table* topic_table = nullptr;
   std::size_t publication_bytes_max = value_bytes_max;

@@ -14,10 +14,11 @@ void inbox_runner::deliver(const batch_item& message, bool others_wait,
   auto inbox = data_.queues().inbox_of(message.key);
   bool is_bulk = others_wait && budget.has_used_share(message.flow);
   executor::verdict result;
-  if (!inbox && !is_bulk && !data_.holds().has(message.key)
+  if (!inbox && !is_bulk
       && !(others_wait
            && (budget.is_spent() || budget.has_used_share(message.key)))
-      && !data_.pauses().stops(queue_kind::inbox, message.key, message.type)) {
+      && !data_.pauses().stops(queue_kind::inbox, message.key, message.type)
+      && !context_.is_busy(message.key)) {
     executor_.begin(message.key);
     result = executor_.run_message(message, 0);
     if (result.is == result.may_commit)
@@ -75,14 +76,14 @@ bool inbox_runner::run_first(queue& inbox, queue_item& item) {
     inbox.wait_in(line_name(line_kind::ready), context_.clock);
     return false;
   }
-  if (data_.holds().has(key)) { // [INV-TX-3]
-    inbox.wait_in(line_name(line_kind::held), {});
-    return false;
-  }
   if (pauses.stops(queue_kind::inbox, key, item.type)
       || (!item.name.empty()
           && pauses.stops(queue_kind::timers, key, item.type))) {
     inbox.wait_in(pauses.line(), {});
+    return false;
+  }
+  if (context_.is_busy(key)) {
+    inbox.wait_in(context_.line_while_busy(key), context_.clock);
     return false;
   }
   data_.queues().load(inbox, item);

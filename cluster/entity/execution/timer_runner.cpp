@@ -47,7 +47,7 @@ void timer_runner::fire(const named_timer& due) {
     next.due += next.period * ((now - next.due) / next.period + 1);
   auto inbox = data_.queues().get({key});
   bool runs = !inbox.is_parked && !inbox.was_parked && inbox.named_count == 0
-              && !data_.holds().has(key);
+              && !context_.is_busy(key);
   executor::verdict result;
   if (runs) {
     // The timer is consumed with the handler's changes. [INV-ENTITY-1]

@@ -35,6 +35,8 @@ inline constexpr std::string_view change_views_type =
     "troupe.proto.ViewCommand";
 /// Takes a ViewCommand for a mirror.
 inline constexpr std::string_view change_mirror_type = "troupe.ChangeMirror";
+/// The message of a migration that stores a new snapshot of each object.
+inline constexpr std::string_view renew_type = "troupe.RenewSnapshot";
 /// Only for `start_find`.
 inline constexpr std::string_view find_type = "troupe.v1.Find";
 /// Not a call, but the type of a job in the output of a handler.
@@ -69,8 +71,8 @@ procedure_function start_scan;
 /// yields a ScrubResult.
 procedure_function start_scrub;
 
-/// A scan with states. `cursor` is empty or the `next` of the previous page.
+/// `cursor` is empty or the `next` of the previous page.
 call scan_call(std::string_view region, std::string_view prefix,
-               std::string_view cursor);
+               std::string_view cursor, bool with_states = true);
 
 } // namespace troupe::entities

@@ -11,6 +11,7 @@
 
 #include <troupe/cluster/call/region_api.hpp>
 #include <troupe/cluster/entity/format/call.hpp>
+#include <troupe/cluster/entity/format/object.hpp>
 
 namespace troupe {
 
@@ -51,9 +52,10 @@ enum class target_kind : std::uint8_t {
   entity = 0,
   actor = 1,
   effect = 2,
-  child = 3, // the new partition of a split
-  job = 4,   // with a journal; it never enters the outbox window
-  topic = 5, // a publication, which only a hold stores
+  child = 3,  // the new partition of a split
+  job = 4,    // with a journal; it never enters the outbox window
+  topic = 5,  // a publication, which only a hold stores
+  object = 6, // the events of the entity's own object, likewise
 };
 
 /// The numbers are stored.
@@ -111,6 +113,8 @@ public:
   virtual void cancel_timer(std::string_view name) = 0;
   virtual void erase() = 0;
   virtual map_access& maps() = 0;
+  /// Only if the entity type has `make_object`.
+  virtual object_access& own_object() = 0;
   /// The handler uses the constant `map_of` in this source line.
   virtual void note_map(std::string_view name, unsigned line) = 0;
   /// `to` is a serialized Address, or empty for all subscribers.
@@ -197,7 +201,7 @@ inline std::string presence_type(std::string_view request_type) {
 /// An entity class without its C++ types. It has static storage.
 struct entity_type {
   std::string_view name;
-  std::string_view state_type;
+  std::string_view state_type; // or that of an object's saved form
   std::vector<method> methods;
   std::vector<effect> effects;
   std::vector<index_type> indexes{};
@@ -206,6 +210,7 @@ struct entity_type {
   /// Each has an internal method too.
   std::vector<calls::region_api::method> subscriptions{};
   std::vector<std::string_view> publishes{};
+  object_factory make_object = nullptr; // null: the state is a plain message
 
   const method* find_method(std::string_view request_type) const {
     return find_in(methods, request_type);

@@ -48,6 +48,14 @@ inline constexpr std::chrono::seconds scrub_age{3};
 /// A poll for watched states is answered after this time at the latest.
 inline constexpr std::chrono::seconds watch_poll_time{5};
 
+/// An object without `memory` counts as this multiple of its stored bytes.
+inline constexpr std::size_t object_memory_factor = 6;
+/// An entity's details show an object whose load costs no more than this.
+inline constexpr std::size_t shown_object_bytes = 512u << 10;
+inline constexpr std::chrono::minutes object_idle_time{5};
+/// The pieces of an imported object are kept this long after the latest.
+inline constexpr std::chrono::hours import_patience{1};
+
 inline constexpr std::size_t transaction_entities_max = 100;
 /// Of these, the entities that have a call without an undo.
 inline constexpr std::size_t held_entities_max = 16;
@@ -108,6 +116,16 @@ struct size_limits {
   unsigned job_failures = 1400;
   /// The jobs that a partition keeps ready to continue without a replay.
   std::size_t cached_jobs = 4096;
+  /// Other threads load and save an object whose snapshot and events exceed
+  /// this, and so many objects at a time.
+  std::size_t small_object_bytes = 64u << 10;
+  std::size_t object_tasks = 16;
+  /// A snapshot of up to this size is in the head, and replaces each event.
+  std::size_t object_head_bytes = 256;
+  std::size_t object_page_bytes = 64u << 10;
+  std::size_t snapshot_bytes = 1u << 30;
+  /// A larger saved form is exported in pieces.
+  std::size_t exported_object_bytes = value_bytes_max;
 };
 
 inline constexpr size_limits limits_in_memory{.partition_bytes = 256u << 20,

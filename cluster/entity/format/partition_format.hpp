@@ -33,6 +33,8 @@ inline constexpr auto begun_requests = level_17;
 inline constexpr auto undo_marks = level_17;
 /// A partition remembers its latest committed transactions.
 inline constexpr auto commit_history = level_17;
+/// A state may be an object, which is stored as a snapshot and events.
+inline constexpr auto objects = level_17;
 
 } // namespace capability
 } // namespace troupe::entities

@@ -79,6 +79,7 @@ enum class line_kind : char {
   paused = 'p',      // the generation of the pauses: for a resumption
   jobs = 'j',        // for the time at which its first job is due
   receiver = 'e',    // the destination: until it takes the calls of jobs
+  object = 'o',      // see `object_keeper::line_for`
 };
 
 inline std::string line_name(line_kind kind, std::string_view detail = {}) {

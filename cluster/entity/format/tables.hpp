@@ -26,7 +26,9 @@
   ROW(holds, 'G', entity, level_16)                                            \
   ROW(journals, 'J', field, level_16)                                          \
   ROW(receipts, 'D', field, level_16)                                          \
-  ROW(commits, 'F', no_entity, level_17)
+  ROW(commits, 'F', no_entity, level_17)                                       \
+  ROW(objects, 'A', field, level_17)                                           \
+  ROW(chores, 'Y', entity, level_17)
 
 namespace troupe::entities {
 

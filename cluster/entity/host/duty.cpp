@@ -10,6 +10,10 @@ duty_list::duty_list(host_parts& host) : host_(host) {
   DUTY(convert_inboxes, .needs_keys = false, .is_exclusive = true);
   DUTY(run_queues_and_timers);
   DUTY(evict_idle_jobs, .writes = false);
+  DUTY(write_snapshots);
+  DUTY(sweep_objects);
+  DUTY(evict_idle_objects, .writes = false);
+  DUTY(expire_exports, .writes = false);
   DUTY(survey_pending_work, .writes = false);
   DUTY(advance_split, .needs_keys = false);
   DUTY(rewind_timers);

@@ -86,6 +86,11 @@ void host::start(epoch owner_epoch, const region_growth& growth) {
     steps->now = std::chrono::floor<uptime>(context_.environment.read_clock());
     steps->start();
   }
+  if (context_.objects) {
+    context_.objects->start();
+    parts_.transfers->start(hash_of(context_.ownership));
+  }
+  context_.object_records.start();
   parts_.splits.start(growth);
 }
 
@@ -127,6 +132,10 @@ void host::end_step() {
     parts_.jobs.run_woken();
   if (data_.writes().is_urgent() && takes_results()) // saves a log entry
     parts_.results.erase_confirmed();
+  if (context_.objects) {
+    context_.objects->flush(); // [INV-ENTITY-1]
+    context_.objects->keep_only(context_.own());
+  }
   parts_.splits.flush();
 }
 
@@ -369,6 +378,8 @@ outcome host::run_once(const batch_item& item, const method* to) {
 outcome host::run(const batch_item& item, const method* to) {
   if (item.kind != item_kind::control)
     return parts_.handlers.call(item, to);
+  if (context_.objects)
+    context_.objects->flush();
   auto* control = control_call::of(item);
   auto reply = control ? control->run(parts_, item) : unknown_command;
   return {reply.code, control_type_ = std::move(reply.type),
@@ -384,7 +395,9 @@ outcome host::run_single(std::string_view key, std::string_view type,
                ? outcome{errc::overloaded, {}, is_catching_up}
                : disk_is_full.result;
   if (!data_.holds().reserve(key, parts_.gate.must_wait(key)))
-    return {errc::overloaded, {}, "a transaction holds the entity"};
+    return {errc::overloaded,
+            {},
+            "a transaction holds the entity, or its object is being loaded"};
   return parts_.handlers.call(
       {.key = key, .type = type, .payload = payload, .trace = trace}, to);
 }

@@ -63,8 +63,10 @@ public:
   void poll(std::uint64_t ticket, request_kind kind, std::string_view request);
   /// The polls to answer after the commit. If the partition is moving, all end.
   std::vector<watch_table::answer> take_answers(bool is_moving);
-  /// A transaction holds the entity, or earlier calls wait for it.
-  bool must_wait(std::string_view key) { return parts_.gate.must_wait(key); }
+  /// The entity is busy, or earlier calls wait for it.
+  bool must_wait(std::string_view key) {
+    return context_.own().has(key) && parts_.gate.must_wait(key);
+  }
   /// A call that arrived outside a channel, and is not deduplicated here. The
   /// result is valid until the next handler runs.
   outcome run_single(std::string_view key, std::string_view type,
@@ -88,6 +90,8 @@ public:
   sequence last_sent() const;
   outbox& sender() { return parts_.sender; }
   backpressure& limiter() { return parts_.limiter; }
+  /// Null unless the entity type has objects.
+  object_keeper* objects() { return context_.objects.get(); }
   job_runner& jobs() { return parts_.jobs; }
   const survey& findings() const { return parts_.findings; }
   /// Counts work that the owner has done, and returns whether it may do more.

@@ -3,6 +3,7 @@
 #include <troupe/cluster/entity/execution/timer_runner.hpp>
 #include <troupe/cluster/entity/host/survey.hpp>
 #include <troupe/cluster/entity/jobs/job_runner.hpp>
+#include <troupe/cluster/entity/objects/object_transfers.hpp>
 #include <troupe/cluster/entity/splits/split_pacer.hpp>
 #include <troupe/cluster/entity/splits/splitter.hpp>
 #include <troupe/cluster/entity/transactions/operator_decisions.hpp>
@@ -26,11 +27,16 @@ struct host_parts {
       : config(where),
         context{type, environment, data, where.partition},
         gate{context, transactions, steps,
-             inboxes, results,      std::move(run_call)} {}
+             inboxes, results,      std::move(run_call)} {
+    if (context.objects)
+      transfers.emplace(data, context.object_records, *context.objects,
+                        context.now.steady);
+  }
 
   const host_config config;
   store data{config.records};
   host_context context;
+  std::optional<object_transfers> transfers; // if the entity type has objects
   outbox sender{context};
   backpressure limiter{context};
   executor handlers{context, sender, limiter};

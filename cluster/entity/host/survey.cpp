@@ -12,6 +12,7 @@ bool survey::has_subject() {
   return !data_.queues().empty() || !data_.window().empty()
          || !data_.pauses().empty() || data_.has_open_steps()
          || !data_.contention().empty() || has_view_news(data_)
+         || (context_.objects && context_.objects->has_news())
          || (next_timer && *next_timer < context_.now.wall - timer_late_after)
          || data_.recorded().keys_over_quota(context_.own(),
                                              data_.reply_quota())
@@ -162,6 +163,8 @@ void survey::publish(bool is_complete) {
   current_.is_congested = queues.has_total_of(data_.limits.pending_bytes);
   current_.keys_over_quota =
       data_.recorded().keys_over_quota(context_.own(), data_.reply_quota());
+  if (context_.objects)
+    current_.objects = context_.objects->report();
   result_ =
       has_subject() ? std::make_shared<const survey_result>(current_) : nullptr;
 }

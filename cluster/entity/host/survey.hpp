@@ -25,6 +25,7 @@ struct survey_result {
   overdue_steps holds, receipts;
   bool is_congested = false;
   std::size_t keys_over_quota = 0;
+  object_report objects;
 };
 
 /// Passes over the queues of a partition in the background. It only reads, so

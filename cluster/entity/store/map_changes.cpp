@@ -166,18 +166,17 @@ void map_changes::load(std::string_view saved) {
   }
 }
 
-void map_changes::commit() {
+bool map_changes::commit() {
   if (changes_.empty())
-    return;
+    return false;
   for (auto& [key, value] : changes_)
     data_.map_entries().write(key, value);
   auto bytes = encode_summaries();
   if (bytes.empty())
-    return data_.maps().write(entity_, std::nullopt);
-  if (data_.maps().find(entity_) != bytes)
+    data_.maps().write(entity_, std::nullopt);
+  else if (data_.maps().find(entity_) != bytes)
     data_.maps().write(entity_, bytes);
-  if (!data_.states().find(entity_)) // so that scans list the entity
-    data_.replace_state(entity_, std::nullopt, "");
+  return !bytes.empty();
 }
 
 } // namespace troupe::entities

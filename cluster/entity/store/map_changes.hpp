@@ -43,7 +43,8 @@ public:
   bool grows() const { return grows_; }
   /// Throws `handler_refusal` if the entity would exceed a limit.
   void check_limits() const;
-  void commit();
+  /// Returns whether it has changed maps that still have entries.
+  bool commit();
   /// For `change_set::save` and `load`.
   void save(std::string& out) const;
   void load(std::string_view saved);

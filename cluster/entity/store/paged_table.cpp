@@ -123,10 +123,25 @@ bool paged_table::scan_range(std::string_view from, std::string_view until,
   throw;
 }
 
-void paged_table::check_if_empty() {
+bool paged_table::check_if_empty() {
   bool is_empty = true;
   scan({}, {}, [&](auto, auto) { return is_empty = false; });
   is_complete_ = is_complete_ || is_empty;
+  return is_empty;
+}
+
+void paged_table::copy_to(paged_table& other, std::string_view from,
+                          std::string_view until) {
+  // Only an entry of this owner proves that the source has its history.
+  other.is_complete_ = is_complete_ && context_.applied_entry == 0;
+  if (!other.is_complete_ && context_.required)
+    other.context_.source->require(*context_.required);
+  auto& cached = cache_.ordered();
+  for (auto next = cached.lower_bound(from);
+       next != cached.end() && next->first < until; ++next)
+    if (!is_clean(*next))
+      other.remember(next->first,
+                     next->is_absent ? record_value{} : next->second);
 }
 
 void paged_table::replace_sized(std::string_view key,

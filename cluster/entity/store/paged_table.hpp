@@ -31,6 +31,7 @@ struct table_context {
   std::uint64_t next_entry = 1;    // the log entry that gets the next changes
   std::uint64_t applied_entry = 0; // the source has the changes up to here
   std::uint64_t stored_bytes = 0;  // of the paged records of entities
+  std::optional<replication::entry_id> required{}; // of the source
   /// A failed read is remembered, because a handler may catch the exception.
   std::exception_ptr read_error{};
   /// If set, sees each change of a paged record.
@@ -95,11 +96,17 @@ public:
   /// Repeats a logged change.
   void replay(std::string_view key, record_value value);
 
+  /// Each erasure stays in the cache until the source has it.
+  void keep_markers() { needs_markers_ = context_.source != nullptr; }
   /// The source has records that the cache lacks.
   void set_partial() { is_complete_ = false; }
   /// For a table of short-lived records. If it is empty now, it needs no reads
-  /// until a record is evicted.
-  void check_if_empty();
+  /// until a record is evicted. Returns whether it is.
+  bool check_if_empty();
+  /// Lets a table with another source of this partition read the keys in
+  /// [from, until) as they are now. It needs `keep_markers` from the start.
+  void copy_to(paged_table& other, std::string_view from,
+               std::string_view until);
   const state_table& cache() const { return cache_; }
   std::size_t cache_bytes() const;
   /// Frees up to this many bytes, sparing recently used records.

@@ -36,7 +36,7 @@ void store::begin_entry(replication::entry_id next) {
   auto applied = tables_.source->applied();
   if (applied.epoch != next.epoch || applied.index <= tables_.applied_entry)
     return;
-  tables_.source->require(applied);
+  tables_.source->require(tables_.required.emplace(applied));
   tables_.applied_entry = applied.index;
   for (auto& one : tables_.all)
     one.applied();

@@ -141,6 +141,9 @@ public:
   queue_table& queues() { return queues_; }
   job_table& jobs() { return jobs_; }
   std::uint64_t next_item_number() { return ++last_item_; }
+  void skip_item_numbers(std::uint64_t used) {
+    last_item_ = std::max(last_item_, used);
+  }
   /// The limit for one queue of one key.
   std::size_t backlog_bytes_max() const { return limits.backlog_bytes; }
 

@@ -219,7 +219,7 @@ void store::apply_put(table in, std::string_view key, std::string_view value) {
   } else if (in == table::base && tables_.source) {
     replication::entry_id base;
     read_fields(value, base.epoch.value, base.index);
-    tables_.source->require(base);
+    tables_.source->require(tables_.required.emplace(base));
     for (auto& one : tables_.all)
       one.set_partial();
   } else {

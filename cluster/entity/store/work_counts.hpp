@@ -15,6 +15,9 @@ struct work_counts {
   std::uint32_t cache_misses = 0;
   std::uint32_t timers = 0;
   std::uint32_t late_timers = 0;
+  std::uint32_t object_loads = 0;
+  std::uint32_t object_rebuilds = 0;
+  std::uint32_t object_snapshots = 0;
   std::chrono::nanoseconds hold_wait{}; // see `contention_meter`
 };
 

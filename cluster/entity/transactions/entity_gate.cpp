@@ -60,7 +60,7 @@ std::optional<outcome> entity_gate::enter(const batch_item& item) {
     return is_reserved;
   // Otherwise a stream of new calls would keep the queue from emptying.
   if (auto earlier =
-          data_.holds().has(item.key) ? std::nullopt : queue_of(item.key))
+          context_.is_busy(item.key) ? std::nullopt : queue_of(item.key))
     take_turn(std::move(*earlier));
   return must_wait(item.key) ? enqueue(item, origin::callers) : run(item);
 }
@@ -68,7 +68,7 @@ std::optional<outcome> entity_gate::enter(const batch_item& item) {
 // A slow key must not hold up the others in its channel. [INV-ENTITY-14]
 std::optional<outcome> entity_gate::enter_from_job(const batch_item& item,
                                                    bool others_wait) {
-  if (data_.holds().has(item.key) || queue_of(item.key, origin::jobs)
+  if (context_.is_busy(item.key) || queue_of(item.key, origin::jobs)
       || (others_wait && context_.budget.has_used_share(item.key)))
     return enqueue(item, origin::jobs);
   auto refusal = results_.check_quota(item);
@@ -103,8 +103,8 @@ std::optional<outcome> entity_gate::enqueue(const batch_item& item,
   if (context_.time_left)
     timed.left_ms = static_cast<std::uint32_t>(context_.time_left->count());
   timed.write(stored.payload);
-  if (waiting.count == 0 && data_.holds().has(item.key))
-    waiting.wait_in(line_name(line_kind::held), {});
+  if (waiting.count == 0 && context_.is_busy(item.key))
+    waiting.wait_in(context_.line_while_busy(item.key), context_.clock);
   else if (waiting.count == 0)
     waiting.wait_in(line_name(line_kind::ready), context_.clock);
   queues.add(waiting, std::move(stored));
@@ -138,10 +138,10 @@ void entity_gate::take_turn(queue waiting) {
   auto& queues = data_.queues();
   auto& key = waiting.id.key;
   bool has_jobs = waiting.id.to.kind == target_kind::job;
-  auto is_blocked = [&] { return data_.holds().has(key) && !check_hold(key); };
+  auto is_blocked = [&] { return context_.is_busy(key) && !check_hold(key); };
   // Often the first call takes a hold again, so the pages begin small.
   auto must_stop = [&](std::size_t count) {
-    return is_blocked() || context_.budget.is_full()
+    return context_.budget.is_full() || is_blocked()
            || (count > 1
                && (context_.budget.is_spent()
                    || (has_jobs && context_.budget.was_slow())));
@@ -168,8 +168,8 @@ void entity_gate::take_turn(queue waiting) {
       waiting.floor = stored.position.next();
       context_.budget.count();
     }
-  if (is_blocked())
-    waiting.wait_in(line_name(line_kind::held), {});
+  if (waiting.count > 0 && is_blocked())
+    waiting.wait_in(context_.line_while_busy(key), context_.clock);
   else
     waiting.wait_in(line_name(line_kind::ready), context_.clock + uptime{1});
   queues.save(waiting);

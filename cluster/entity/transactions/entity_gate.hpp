@@ -8,7 +8,7 @@
 namespace troupe::entities {
 
 /// Admits calls and the steps of transactions to their entities. While an
-/// entity is held they wait in a queue of its own, in order, and delay no other
+/// entity is busy they wait in a queue of its own, in order, and delay no other
 /// key. The calls of jobs have a second queue, so that callers neither wait
 /// behind them nor share its limits.
 ///
@@ -32,7 +32,7 @@ public:
 
   /// False if a new call may run at once.
   bool must_wait(std::string_view key) {
-    return data_.holds().has(key) || (!data_.queues().empty() && queue_of(key));
+    return context_.is_busy(key) || (!data_.queues().empty() && queue_of(key));
   }
   /// Takes a call that `must_wait`, or a transaction. It needs an idempotency
   /// key, because the result may be deferred.

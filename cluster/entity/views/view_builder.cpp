@@ -1,5 +1,6 @@
 #include <troupe/cluster/entity/views/view_builder.hpp>
 
+#include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/entity/format/view_definitions.hpp>
 #include <troupe/cluster/entity/views/mirror_guards.hpp>
 #include <troupe/cluster/entity/views/view_report.hpp>
@@ -89,12 +90,17 @@ void view_builder::begin_reload(view& mirror, bool takes_over) {
   mirror.unchanged.clear();
 }
 
+bool view_builder::renews(const proto::ViewDefinition& migration) const {
+  return context_.objects && migration.type() == renew_type;
+}
+
 failure view_builder::begin_migration(const proto::ViewCommand& command) {
   auto& wanted = command.view();
   auto& all = views_.all();
   auto found = all.find(view_id_of(wanted));
   bool is_new = found == all.end();
-  if (is_new && !executor_.handler_for(item_kind::message, wanted.type()))
+  if (is_new && !renews(wanted)
+      && !executor_.handler_for(item_kind::message, wanted.type()))
     return {errc::unknown_type,
             explain_unaccepted(context_.type, wanted.type()),
             {}};
@@ -104,6 +110,8 @@ failure view_builder::begin_migration(const proto::ViewCommand& command) {
             {}};
   if (is_new && command.is_trial())
     return {};
+  if (is_new && renews(wanted))
+    context_.objects->begin_renewal();
   auto& one = is_new ? views_.add(wanted) : found->second;
   if (one.is_dropping())
     return {
@@ -213,15 +221,23 @@ auto view_builder::migrate_page(view& one) -> time {
   time rest{};
   for (auto& [key, unused] : page) {
     if (context_.own().has(key)) {
-      if (auto& holds = data_.holds(); !holds.reserve(key, holds.has(key))) {
-        if (holds.is_overdue(holds.keys().at(key)))
+      if (auto& holds = data_.holds();
+          !holds.reserve(key, context_.is_busy(key))) {
+        if (holds.has(key) && holds.is_overdue(holds.keys().at(key)))
           one.error =
               "a transaction holds the key '" + for_people(key, 200) + "'";
         return rest + 10ms;
       }
-      auto result = executor_.call(
-          {.key = key, .type = message.type(), .payload = message.payload()},
-          executor_.handler_for(item_kind::message, message.type()));
+      auto is_done = renews(message) ? context_.objects->renew(key) : true;
+      if (is_done == false)
+        return rest + 10ms;
+      outcome result;
+      if (!is_done)
+        result = {errc::handler_failed, {}, is_done.error()};
+      else if (!renews(message))
+        result = executor_.call(
+            {.key = key, .type = message.type(), .payload = message.payload()},
+            executor_.handler_for(item_kind::message, message.type()));
       if (result.code != errc::none && result.code != errc::rejected) {
         one.error =
             "key '" + for_people(key, 200) + "': " + std::string{result.bytes};

@@ -38,6 +38,7 @@ private:
 
   void add_declared();
   void begin_reload(view& mirror, bool takes_over);
+  bool renews(const proto::ViewDefinition& migration) const;
   failure begin_migration(const proto::ViewCommand& command);
   view* next_pass();
   state_page read_states(view& one, std::size_t count_max);

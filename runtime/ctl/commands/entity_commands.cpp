@@ -119,6 +119,14 @@ std::string show_entity(const json& entity) {
   auto out = entity_line(entity.value("stored", false) ? "state"
                                                        : "state (not stored)",
                          entity.value("state", json::object()));
+  if (entity.contains("object")) {
+    auto& sizes = entity["object"];
+    out += "object: a snapshot of " + text_of(sizes, "snapshot_bytes")
+           + " bytes, and " + text_of(sizes, "event_bytes") + " of events; "
+           + (number_of(sizes, "memory_bytes") > 0
+                  ? text_of(sizes, "memory_bytes") + " in memory\n"
+                  : "not in memory\n");
+  }
   for (auto& one : rows_of(entity, "maps"))
     out +=
         printable("map '" + text_of(one, "name") + "': " + text_of(one, "size")

@@ -1,4 +1,5 @@
 #include <iostream>
+#include <thread>
 
 #include <troupe/runtime/ctl/client/page_reader.hpp>
 #include <troupe/runtime/ctl/commands/commands.hpp>
@@ -19,20 +20,35 @@ struct transfer_arguments {
 };
 
 void export_region(session& with, const transfer_arguments& args) {
-  std::uint64_t messages = 0, effects = 0;
+  using namespace std::chrono_literals;
+  std::uint64_t messages = 0, effects = 0, unreadable = 0;
   page_reader pages{with, std::chrono::seconds{35}};
   export_output out;
+  std::chrono::milliseconds pause{};
   for (json cursor = ""; cursor.is_string();) {
     auto page =
         pages.read(args.path("/export?cursor=") + cursor.get<std::string>());
     auto records = page.find('\n') + 1;
     auto header = with.parse(page.substr(0, records));
-    cursor = header.value("next", json{});
+    // The cursor stays while the owner saves a large object.
+    auto asked = std::exchange(cursor, header.value("next", json{}));
+    pause = asked == cursor ? std::min(2 * pause + 1ms, 200ms) : 0ms;
+    std::this_thread::sleep_for(pause);
     messages += number_of(header, "omitted_messages");
     effects += number_of(header, "omitted_effects");
+    for (auto& one : header.value("unreadable", json::array())) {
+      std::cerr << printable("skipped " + one.get<std::string>()) << '\n';
+      ++unreadable;
+    }
     out.add(std::string_view{page}.substr(records));
   }
   pages.finish("the export");
+  if (unreadable > 0)
+    throw failure{
+        exit_code::refused,
+        "the export is incomplete: the program cannot load the objects of "
+            + std::to_string(unreadable) + " keys",
+        "all others were read; run a release that can load them"};
   out.finish();
   if (messages + effects > 0)
     std::cerr << "warning: the export omits " << messages

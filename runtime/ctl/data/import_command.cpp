@@ -2,6 +2,7 @@
 #include <deque>
 #include <iostream>
 #include <random>
+#include <set>
 #include <thread>
 
 #include <troupe/cluster/map/partitioning.hpp>
@@ -186,12 +187,17 @@ void import_region(session& with, const import_arguments& args,
   importer to{with, args, false}, timers{with, args, true};
   line_spool spool;
   import_doubts doubts;
+  std::set<std::string> unfinished; // objects in pieces
   for (std::string line; in.next(line);) {
     if (in.number() == 1 && args.from_line == 1)
       check_first_line(args, line);
     auto subject = http::subject_of(line);
     if (subject)
       doubts.add(in.number(), *subject);
+    if (subject && subject->continues == true)
+      unfinished.insert(subject->key);
+    else if (subject && (subject->continues || subject->part.empty()))
+      unfinished.erase(subject->key);
     bool is_timer = subject && subject->due_ms;
     spool.add(is_timer ? std::string_view{line} : "");
     to.add(is_timer || in.number() < args.from_line ? ""
@@ -203,6 +209,12 @@ void import_region(session& with, const import_arguments& args,
     std::cerr << "warning: " << one << '\n';
   spool.replay(timers);
   timers.send();
+  if (!unfinished.empty())
+    throw failure{exit_code::usage,
+                  args.file + " lacks the last pieces of the key '"
+                      + for_people(*unfinished.begin(), 200)
+                      + "', which is unchanged",
+                  "all complete records are valid; export that entity again"};
   json result{{"records", to.records + timers.records}};
   if (!warnings.empty())
     result["warnings"] = warnings;

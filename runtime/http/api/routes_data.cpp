@@ -35,6 +35,8 @@ pending get_export(api_call& call, callback<api_answer> done) {
                              page.omitted_effects()};
         for (auto partition : page.pending().missed())
           header.missed = partition;
+        header.unreadable = {page.unreadable().begin(),
+                             page.unreadable().end()};
         auto lines = to_line(header);
         for (auto& record : page.records())
           lines += line_of(record);

@@ -1,6 +1,9 @@
 // Listing, inspecting and repairing entities.
+#include <google/protobuf/wrappers.pb.h>
+
 #include <troupe/cluster/entity/format/control.hpp>
 #include <troupe/cluster/protobuf_compat.hpp>
+#include <troupe/cluster/text.hpp>
 #include <troupe/proto/entity.pb.h>
 #include <troupe/runtime/http/api/entity_control.hpp>
 #include <troupe/runtime/http/api/job_view.hpp>
@@ -53,11 +56,23 @@ stored_decision decision_view(const send_reply& reply) {
   return {stored.obstacle()};
 }
 
+// A saved form that is text shows as text. Both types have one encoding.
+entity_item state_of(proto::EntityDetails& details) {
+  auto& state = *details.mutable_state();
+  if (auto& remark = details.object().remark(); !remark.empty())
+    return {.type = state.type(), .detail = remark};
+  if (google::protobuf::BytesValue saved;
+      details.has_object() && state.type() == type_name_of(saved)
+      && saved.ParseFromString(state.payload()) && as_text(saved.value()))
+    state.set_type("google.protobuf.StringValue");
+  return item_of(state, {});
+}
+
 entity_view details_view(const caller& who, const send_reply& reply) {
   proto::EntityDetails details;
   std::ignore = details.ParseFromString(reply.payload);
   entity_view out{.stored = details.stored(),
-                  .state = item_of(details.state(), {}),
+                  .state = state_of(details),
                   .parked_count = details.parked_count(),
                   .attempts = details.attempts(),
                   .last_error = details.error(),
@@ -65,6 +80,8 @@ entity_view details_view(const caller& who, const send_reply& reply) {
                   .unsent_count = details.unsent_count(),
                   .effect_count = details.effect_count(),
                   .receipt_count = details.receipt_count()};
+  if (auto& x = details.object(); details.has_object())
+    out.object = {x.snapshot_bytes(), x.event_bytes(), x.memory_bytes()};
   if (details.has_hold())
     out.hold = hold_view(who, details.hold());
   for (auto& x : details.receipts())

@@ -96,6 +96,11 @@ failure read_state_type(client_backend& node, const std::string& region,
             "region '" + region
                 + "' has partition actors, and only entities can be watched",
             "send it a request instead"};
+  if (schema.objects())
+    return {errc::conflict,
+            "the states of region '" + region
+                + "' are objects, which cannot be watched",
+            "subscribe to its publications instead"};
   return {};
 }
 

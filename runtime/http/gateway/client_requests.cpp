@@ -69,7 +69,7 @@ failure make_scan(entities::call& request) {
   scan.set_prefix(asked.prefix());
   scan.set_from(asked.cursor());
   scan.set_limit(entities::page_keys_max);
-  scan.set_with_states(true);
+  scan.set_with_states(!asked.keys_only());
   request.kind = entities::item_kind::control;
   request.type = entities::scan_type;
   request.payload = scan.SerializeAsString();

@@ -144,6 +144,15 @@ public:
     timer.set_due_ms(std::max<std::int64_t>(0, number<std::int64_t>("due_ms")));
   }
 
+  void read_piece(proto::EntityRecord& record) {
+    auto& piece = *record.mutable_piece();
+    piece.set_offset(number<std::uint64_t>("offset"));
+    piece.set_total(number<std::uint64_t>("total"));
+    piece.set_checksum(number<std::uint64_t>("checksum"));
+    record.set_type(text("type"));
+    record.set_value(text("piece"));
+  }
+
   void check_end() const {
     if (!fields_.empty())
       refuse(fields_.begin()->first, "does not belong in this record");
@@ -196,6 +205,14 @@ std::string key_text(const proto::EntityRecord::Entry& entry) {
 std::string line_of(const proto::EntityRecord& record) {
   record_writer out;
   out.add_text("key", record.key());
+  if (auto& piece = record.piece(); record.has_piece()) {
+    out.add_text("type", record.type());
+    out.add("offset", std::to_string(piece.offset()));
+    out.add("total", std::to_string(piece.total()));
+    out.add_text("checksum", std::to_string(piece.checksum()));
+    out.add_hex("piece", record.value());
+    return out.line + "}\n";
+  }
   if (record.has_entry()) {
     out.add_entry(record.entry());
   } else if (record.has_timer()) {
@@ -218,6 +235,13 @@ result<proto::EntityRecord> parse_record(std::string_view line,
   record_reader in{*members};
   proto::EntityRecord record;
   record.set_key(in.text("key"));
+  if (in.has("piece")) {
+    in.read_piece(record);
+    in.check_end();
+    if (record.type() != state_type)
+      throw std::invalid_argument{"the piece is no part of a " + state_type};
+    return record;
+  }
   if (in.has("map"))
     in.read_entry(*record.mutable_entry());
   else if (in.has("timer"))
@@ -244,6 +268,11 @@ std::optional<record_subject> subject_of(std::string_view line) try {
     in.read_timer(timer);
     out.part = 't' + timer.name();
     out.due_ms = timer.due_ms();
+  } else if (proto::EntityRecord record; in.has("piece")) {
+    in.read_piece(record);
+    auto& piece = record.piece();
+    out.part = 'p' + piece.SerializeAsString();
+    out.continues = piece.offset() + record.value().size() < piece.total();
   }
   return out;
 } catch (const std::invalid_argument&) {

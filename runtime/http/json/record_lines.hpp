@@ -25,6 +25,7 @@ struct record_subject {
   std::string key;
   std::string part{}; // differs for the state, each entry and each timer
   std::optional<std::int64_t> due_ms{}; // of a timer
+  std::optional<bool> continues{};      // of a piece: its object has more
 };
 
 /// Needs no message types. None if the line is malformed.

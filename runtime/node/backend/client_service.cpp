@@ -128,6 +128,7 @@ failure client_service::schema(const std::string& region, v1::Schema& out) {
   }
   out.set_declared(true);
   out.set_state_type(std::string{type->state_type});
+  out.set_objects(type->make_object != nullptr);
   write_subscriptions(*type, out);
   for (auto& one : type->indexes) {
     auto& index = *out.add_indexes();

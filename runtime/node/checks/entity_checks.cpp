@@ -27,6 +27,14 @@ static void check_totals(const std::string& node, const std::string& region,
     quoting(add<receipts_overdue>(found, node, sum.overdue_receipts, region),
             quote, region)
         .what += ", such as at " + quote;
+  auto name_object = [&](problem& one, const entities::troubled_objects& some) {
+    auto quote = "key '" + for_people(some.key, 200) + "': " + some.cause;
+    quoting(one, quote, region).what += ", such as " + quote;
+  };
+  if (auto& some = sum.objects.unreadable; some.count > 0)
+    name_object(add<objects_unreadable>(found, node, some.count, region), some);
+  if (auto& some = sum.objects.degraded; some.count > 0)
+    name_object(add<objects_degraded>(found, node, some.count, region), some);
   if (sum.parked_entities > 0)
     add<messages_parked>(found, node, region, sum.parked_entities);
   if (sum.oldest_message > overdue_after)

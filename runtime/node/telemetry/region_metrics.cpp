@@ -50,6 +50,13 @@ add_backlog_metrics(metrics::registry& to, const region_plane& region,
   gauge("troupe_entity_cache_bytes",
         "Size of cached entity records, including clients' stored replies.",
         meter.cache_bytes);
+  gauge("troupe_entity_objects",
+        "Objects of local entities that are in memory.", meter.objects);
+  gauge("troupe_entity_object_bytes",
+        "Their size, as it counts towards entity_memory.", meter.object_bytes);
+  gauge("troupe_entity_unreadable_objects",
+        "Local entities whose object this program has failed to load.",
+        backlog.objects.unreadable.count);
   gauge("troupe_entity_oldest_message_seconds",
         "Age of the oldest waiting or unsent message that is not paused.",
         backlog.oldest_message / second);
@@ -232,6 +239,15 @@ void add_region_metrics(metrics::registry& to, const region_plane& region,
   counter("troupe_entity_late_timers_total",
           "Timers that fired more than a second after their due time.",
           meter.late_timers);
+  counter("troupe_entity_object_loads_total",
+          "Objects that were built from their snapshots and events.",
+          meter.object_loads);
+  counter("troupe_entity_object_rebuilds_total",
+          "Objects that were dropped, because a handler or transaction did not "
+          "commit after persist.",
+          meter.object_rebuilds);
+  counter("troupe_entity_object_snapshots_total", "Snapshots of objects.",
+          meter.object_snapshots);
   counter("troupe_entity_cache_hits_total",
           "Lookups of entity records that were answered from memory.",
           meter.cache_hits);

@@ -150,8 +150,9 @@ class AsyncClient:
                    state: type[Message] | None = None, timeout: float = TIMEOUT,
                    ) -> AsyncGenerator[tuple[str, Any], None]:
         """Yields the stored keys with their states: dicts, unless `state` names their
-        class. The timeout applies to each page."""
-        request = wire.Scan(prefix=_bytes_of(prefix))
+        class, or None if they are objects. The timeout applies to each page."""
+        schema = await self._schema(region, deadline_after(timeout))
+        request = wire.Scan(prefix=_bytes_of(prefix), keys_only=schema.has_objects)
         while True:
             page = await self._page(region, SCAN, request, state, timeout)
             for entry in page.entries:
@@ -249,8 +250,9 @@ class AsyncClient:
         name = (await self._schema(region, deadline)).state_type
         return Page([
             (key.decode(errors="surrogateescape"),
-             await self._decode(region, Reply(name, payload), state, as_dict=True))
-            for key, payload in zip(page.keys, page.states)], page.next.decode())
+             await self._decode(region, Reply(name, page.states[i]), state,
+                                as_dict=True) if page.states else None)
+            for i, key in enumerate(page.keys)], page.next.decode())
 
     async def _send(self, region: str, key: Key, request: Message,
                     reply: type[Message] | None, as_dict: bool, idempotency_key: Key,

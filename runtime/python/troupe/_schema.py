@@ -32,6 +32,7 @@ class Schema:
     def __init__(self, region: str, encoded: bytes) -> None:
         served = wire.Schema.FromString(encoded)
         self.state_type = served.state_type
+        self.has_objects = served.objects
         self.methods = [method.type for method in served.methods]
         self._region = region
         pools: Any = descriptor_pool

@@ -141,7 +141,7 @@ TEST_CASE("jobs: each call takes effect once, under faults and commands",
   auto seeds = troupe::test::slow_seeds_of(3000, 150);
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
-    auto options = options_for(seed);
+    auto options = mixed_options_for(seed);
     options.format = partition_format::newest;
     options.sizes.cached_jobs = std::array{0, 2, 100}.at(seed % 3);
     touring_world w{options, seed};

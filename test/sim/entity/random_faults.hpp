@@ -20,6 +20,19 @@ inline world_options options_for(std::uint64_t seed) {
   return options;
 }
 
+/// The same for entities with objects.
+inline world_options with_objects(world_options options) {
+  options.format = partition_format::newest;
+  options.sizes = with_small_objects(options.sizes);
+  options.has_objects = true;
+  return options;
+}
+
+/// Every fifth run has objects.
+inline world_options mixed_options_for(std::uint64_t seed) {
+  return seed % 5 == 4 ? with_objects(options_for(seed)) : options_for(seed);
+}
+
 inline void disturb_time(world& w) {
   if (w.idle_cursors == 0)
     w.stall(2h); // cursors expire while calls are stalled

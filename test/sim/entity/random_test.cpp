@@ -1,6 +1,7 @@
 #include <test/sim/seeds.hpp>
 
 #include "backups.hpp"
+#include "caller.hpp"
 #include "outsiders.hpp"
 #include "random_faults.hpp"
 
@@ -39,12 +40,18 @@ static void issue_call(world& w, Caller& caller, ledger& calls) {
       });
 }
 
-static void finish_and_audit(world& w, const ledger& calls) {
+static void finish_and_audit(world& w, const ledger& calls,
+                             sim_caller* caller = nullptr) {
   w.deliver_late();
   w.shift_wall_clock(20 * 49h); // beyond all timers
   for (unsigned p = 0; p < w.partitions(); ++p)
     w.set_writable(p, true);
-  run_until_done(w, calls, [&] { w.run_for(1s); });
+  run_until_done(w, calls, [&] {
+    w.run_for(1s);
+    if (caller)
+      caller->run();
+  });
+  w.check_object_records();
   std::map<std::string, Record> records;
   for (unsigned i = 0; i < ledger::keys; ++i)
     records[ledger::key_of(i)] = w.record_of(ledger::key_of(i));
@@ -52,9 +59,9 @@ static void finish_and_audit(world& w, const ledger& calls) {
 }
 
 /// Returns the final number of partitions.
-static unsigned
-run_with_faults(world& w, int steps, unsigned split_share,
-                std::vector<backup_taker::cut>* cuts = nullptr) {
+static unsigned run_with_faults(world& w, int steps, unsigned split_share,
+                                std::vector<backup_taker::cut>* cuts = nullptr,
+                                sim_caller* caller = nullptr) {
   choose_time_faults(w);
   ledger calls;
   std::optional<broken_handlers> broken;
@@ -62,9 +69,13 @@ run_with_faults(world& w, int steps, unsigned split_share,
   for (int i = 0; i < steps; ++i) {
     if (cuts)
       backups->step();
+    if (caller)
+      caller->run();
     auto choice = w.random.below(100 + split_share);
     if (choice >= 100)
       step_split(w);
+    else if (choice < 9 && caller)
+      issue_call(w, *caller, calls);
     else if (choice < 9)
       issue_call(w, w, calls);
     else if (choice < 25)
@@ -86,7 +97,7 @@ run_with_faults(world& w, int steps, unsigned split_share,
   if (cuts)
     *cuts = std::move(backups->cuts);
   backups.reset();
-  finish_and_audit(w, calls);
+  finish_and_audit(w, calls, caller);
   return reached;
 }
 
@@ -127,6 +138,26 @@ TEST_CASE("backups: every cut restores whole [INV-STORE-4]", "[sim][entity]") {
     }
   }
   CHECK(2 * during_splits + 1 >= seeds.size());
+}
+
+TEST_CASE("objects: everything takes effect once, through faults, splits and "
+          "restores [INV-OBJECT-1..4]",
+          "[sim][entity]") {
+  auto seeds = troupe::test::slow_seeds_of(3000, 150);
+  for (auto seed : seeds) {
+    INFO(troupe::test::replay_of(seed));
+    std::vector<backup_taker::cut> cuts;
+    world w{seed, with_objects(options_for(seed))};
+    // A timer that waits for a load while the time goes back would look early.
+    w.idle_cursors = 0;
+    sim_caller caller{w, 0}; // calls that wait for a load are deferred
+    run_with_faults(w, 1500, 25, &cuts, &caller);
+    if (cuts.empty())
+      continue;
+    world restored{seed, with_objects({})};
+    restored.restore(cuts.back().growth, cuts.back().logs);
+    finish_and_audit(restored, cuts.back().calls);
+  }
 }
 
 TEST_CASE("backups: a cut fails if a split advances meanwhile",

@@ -163,7 +163,7 @@ TEST_CASE("transactions: they are strictly serializable through faults, splits "
   std::size_t committed = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
-    world w{seed, options_for(seed)};
+    world w{seed, mixed_options_for(seed)};
     w.idle_cursors = 0; // lets handlers break
     sim_caller callers[]{{w, 0}, {w, 1}};
     transaction_history history;
@@ -195,7 +195,7 @@ TEST_CASE("transactions: they are strictly serializable through faults, splits "
     history.check_strictly_serializable(records);
     if (cuts.empty())
       continue;
-    world restored{seed};
+    world restored{seed, {.has_objects = mixed_options_for(seed).has_objects}};
     restored.restore(cuts[0].growth, cuts[0].logs);
     restored.shift_wall_clock(1h); // beyond the time of the cut
     records = final_records(restored);

@@ -118,7 +118,7 @@ TEST_CASE("undo: each step stays or is undone once, through faults, splits, "
   std::size_t committed = 0, undone = 0;
   for (auto seed : seeds) {
     INFO(troupe::test::replay_of(seed));
-    auto options = options_for(seed);
+    auto options = mixed_options_for(seed);
     options.format = partition_format::newest;
     world w{seed, options};
     w.idle_cursors = 0; // lets handlers break
@@ -150,7 +150,7 @@ TEST_CASE("undo: each step stays or is undone once, through faults, splits, "
     undone += history.undone;
     if (cuts.empty())
       continue;
-    world restored{seed};
+    world restored{seed, {.has_objects = mixed_options_for(seed).has_objects}};
     restored.restore(cuts[0].growth, cuts[0].logs);
     restored.shift_wall_clock(1h); // beyond the time of the cut
     history.audit(final_records(restored), false);

@@ -1,5 +1,6 @@
 #include "world.hpp"
 
+#include <test/entity_objects.hpp>
 #include <test/entity_store.hpp>
 #include <troupe/cluster/entity/effects/effect_turns.hpp>
 #include <troupe/cluster/entity/store/audit.hpp>
@@ -24,15 +25,21 @@ std::string key_in(unsigned partition, unsigned index) {
 }
 
 /// One partition: its log, and its current owner.
-class world::replica : private host_environment {
+class world::replica : private host_environment, private object_environment {
 public:
-  replica(world& in, unsigned number) : world_(in), number_(number) {}
+  replica(world& in, unsigned number) : world_(in), number_(number) {
+    for_objects = this;
+    check_replay = [](auto&, const object& live, auto& replay) {
+      REQUIRE(live.save() == replay()->save());
+    };
+  }
 
   void restart() {
     log_.resize(committed_ + world_.random.below(log_.size() - committed_ + 1));
     held_.clear();
     effects_ = effect_queue{effect_threads};
     running_.clear();
+    object_work_.clear();
     for (auto& [ticket, done] : std::exchange(polls_, {}))
       world_.send_reply(done, errc::outcome_unknown, {});
     if (link_)
@@ -87,6 +94,10 @@ public:
                           one.reply);
       });
     owner->data().evict(world_.random.below(2) << 20);
+    if (auto* objects = owner->objects(); objects && world_.evicts_objects
+                                          && objects->oldest_use()
+                                          && world_.random.below(8) == 0)
+      objects->evict_oldest();
     when_committed([this, last = owner->last_sent()] {
       for (auto& entry : owner->sender().release(last))
         if (entry->to.kind == target_kind::effect)
@@ -116,6 +127,7 @@ public:
 
   void wake() {
     step([this] {
+      run_object_work();
       owner->run_due();
       if (owner->takes_results())
         run_effects();
@@ -164,6 +176,29 @@ private:
     for (; first < log_.size(); ++first)
       owner->data().apply(log_[first].second);
   }
+
+  // Work and its report come at any later time, and in any order.
+  void run_object_work() {
+    for (auto& [work, done] : std::exchange(object_work_, {})) {
+      auto proceeds = [&] {
+        return !world_.holds_object_work && world_.random.below(3) > 0;
+      };
+      if (work && proceeds())
+        std::exchange(work, nullptr)();
+      if (work || !proceeds())
+        object_work_.push_back({std::move(work), std::move(done)});
+      else if (done)
+        done();
+    }
+  }
+  void run_aside(std::size_t, std::function<void()> work,
+                 std::function<void()> done) override {
+    object_work_.push_back({std::move(work), std::move(done)});
+  }
+  std::unique_ptr<record_source> open_records() override {
+    return stored_.records.open(stored_.key);
+  }
+  bool is_blocked() override { return false; }
 
   void run_effects() {
     while (effects_.can_start())
@@ -246,7 +281,11 @@ private:
            || world_.random.below(world_.hurry) == 0;
   }
   void handler_failed(std::string_view, std::string_view,
-                      std::string_view) override {}
+                      std::string_view error) override {
+    if (world_.options_.has_objects
+        && (error.contains("cannot load") || error.contains("not a valid")))
+      FAIL("an object is stale or damaged: " << error);
+  }
 
   world& world_;
   unsigned number_;
@@ -259,6 +298,7 @@ private:
   std::chrono::nanoseconds step_began_{};
   effect_queue effects_{effect_threads};
   std::vector<effect_queue::turn> running_;
+  std::vector<std::array<std::function<void()>, 2>> object_work_;
   std::map<std::uint64_t, completion> polls_;
   std::uint64_t last_ticket_ = 0;
   std::shared_ptr<link> link_;
@@ -584,7 +624,7 @@ void world::set_lagging(unsigned partition, bool lagging) {
 }
 
 void world::deploy(const entity_type& type) {
-  type_ = &type;
+  type_ = options_.has_objects ? &troupe::test::with_objects(type) : &type;
   for (auto& one : replicas_)
     one->restart();
 }
@@ -603,11 +643,35 @@ host& world::host_of(const std::string& key) {
   return *replicas_[growth().layout.partition_for(key)]->owner;
 }
 
+void world::check_object_records() {
+  for (auto& one : replicas_) {
+    auto& data = one->owner->data();
+    std::uint64_t named = 0, stored = 0;
+    data.states().scan({}, {}, [&](auto, auto state) {
+      auto head = object_head::from(state);
+      named += head.bytes() - head.snapshot.size();
+      return true;
+    });
+    data.paged(table::objects).scan({}, {}, [&](auto, auto value) {
+      stored += value.size();
+      return true;
+    });
+    REQUIRE(stored == named);
+    REQUIRE(data.paged(table::chores).check_if_empty());
+  }
+}
+
 Record world::record_of(const std::string& key) {
   REQUIRE(
       audit(host_of(key).data().snapshot(), growth().layout.partition_for(key))
           .empty());
-  return call<recorder>(key, Read{}).get().value();
+  // These calls have no node that would await a deferred result.
+  while (type_->make_object && host_of(key).must_wait(key))
+    run_for(1ms);
+  auto evicted = std::exchange(evicts_objects, false);
+  auto record = call<recorder>(key, Read{}).get().value();
+  evicts_objects = evicted;
+  return record;
 }
 
 } // namespace probe

@@ -44,7 +44,18 @@ struct world_options {
   std::size_t batch_bytes = troupe::entities::batch_bytes_max;
   partition_format format = partition_format::newest; // until `raise_level`
   bool reads_slowly = false; // a partition's patience always ends first
+  bool has_objects = false;  // instead of plain states
 };
+
+/// Objects then have pages and events, and soon are large.
+constexpr auto with_small_objects(troupe::entities::size_limits sizes) {
+  sizes.small_object_bytes = 120;
+  sizes.object_tasks = 2;
+  sizes.object_head_bytes = 12;
+  sizes.object_page_bytes = 30;
+  sizes.exported_object_bytes = 500;
+  return sizes;
+}
 
 enum class effect_fate { succeeds, fails, hangs };
 
@@ -75,6 +86,8 @@ public:
   std::map<troupe::partition_id, troupe::entities::receiver_state> states;
   /// The reads of these keys do not end.
   std::set<std::string> hung_reads;
+  bool evicts_objects = true;     // at random
+  bool holds_object_work = false; // their threads stand still
   /// Sees the store after each step, and its log entry, which may be empty.
   std::function<void(troupe::entities::store&, std::string_view)> observer;
   /// Sees each new owner before it starts.
@@ -168,6 +181,8 @@ public:
   unsigned node_of(unsigned partition) const;
   bool is_quiet() const;
   Record record_of(const std::string& key);
+  /// When it is quiet: objects have no records but those that their heads name.
+  void check_object_records();
   troupe::entities::host& host_of(const std::string& key);
 
 private:

@@ -2,6 +2,7 @@
 
 #include <format>
 
+#include <test/entity_objects.hpp>
 #include <test/expose.hpp>
 #include <troupe/actors/entity/entity_runtime.hpp>
 #include <troupe/actors/replication/replication_driver.hpp>
@@ -16,6 +17,7 @@
 
 namespace troupe::test {
 TROUPE_FIELD(cluster_machines, testing::cluster, impl_)
+TROUPE_FIELD(cluster_adds_entity, testing::cluster, add_entity)
 } // namespace troupe::test
 #undef TROUPE_FIELD // the health checks have a macro of that name
 
@@ -60,9 +62,17 @@ deployment::deployment(std::uint64_t seed, std::uint32_t map_level,
   for (auto& one : all.machines_)
     one->disk.found(meta, first.SerializeAsString());
 
+  auto host = [&](const entities::entity_type& type) {
+    bool has_objects = has_object_ledgers && type.name != "account";
+    regions_.emplace(type.name,
+                     (cluster.*member_of(test::cluster_adds_entity{}))(
+                         has_objects ? test::with_objects(type) : type,
+                         {partitions}, entities::presence::host));
+  };
+  test::bytes_object::padding = 70'000;
   auto declare = [&]<class... Es>(release which, auto state, const Es*...) {
     using state_type = decltype(state);
-    (regions_.emplace(Es::name, cluster.host<Es>({partitions})), ...);
+    (host(entities::typed_api<Es>::type()), ...);
     cluster.mirror<account<state_type>>("rows", mirror_rows<state_type>{});
     installers_[which] = [&all, steps = std::exchange(all.preparations_, {}),
                           hosted = std::exchange(all.regions_, {})] {

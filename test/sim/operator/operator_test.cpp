@@ -47,7 +47,9 @@ TEST_CASE("operator: pending work survives every action", "[sim][operator]") {
     for (auto one : plan.actions)
       actions.append(action_names[static_cast<int>(one)]) += ' ';
     CAPTURE(actions);
+    has_object_ledgers = seed % 3 == 2;
     CHECK(fault_in(seed, plan, met) == "");
+    has_object_ledgers = false;
   }
   for (auto kind : kinds)
     for (std::size_t i = 0; i < action_names.size() && seeds.size() >= 20;

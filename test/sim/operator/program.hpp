@@ -51,6 +51,9 @@ struct outside_world {
 };
 inline outside_world outside;
 
+/// The states of ledgers and coupons are objects, of which some are large.
+inline bool has_object_ledgers = false;
+
 /// Stands for a release whose jobs begin with a further call. It books nothing.
 inline bool has_changed_job = false;
 inline constexpr std::uint64_t fee_id = 1'000'000;

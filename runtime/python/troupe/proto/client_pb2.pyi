@@ -249,15 +249,17 @@ class Results(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[Result, _Mapping]]] = ...) -> None: ...
 
 class Scan(_message.Message):
-    __slots__ = ["cursor", "prefix"]
+    __slots__ = ["cursor", "keys_only", "prefix"]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
+    KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     cursor: bytes
+    keys_only: bool
     prefix: bytes
-    def __init__(self, prefix: _Optional[bytes] = ..., cursor: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., cursor: _Optional[bytes] = ..., keys_only: bool = ...) -> None: ...
 
 class Schema(_message.Message):
-    __slots__ = ["declared", "files", "indexes", "methods", "publishes", "singleton", "state_type", "subscriptions"]
+    __slots__ = ["declared", "files", "indexes", "methods", "objects", "publishes", "singleton", "state_type", "subscriptions"]
     class Index(_message.Message):
         __slots__ = ["fields", "name"]
         FIELDS_FIELD_NUMBER: _ClassVar[int]
@@ -280,6 +282,7 @@ class Schema(_message.Message):
     FILES_FIELD_NUMBER: _ClassVar[int]
     INDEXES_FIELD_NUMBER: _ClassVar[int]
     METHODS_FIELD_NUMBER: _ClassVar[int]
+    OBJECTS_FIELD_NUMBER: _ClassVar[int]
     PUBLISHES_FIELD_NUMBER: _ClassVar[int]
     SINGLETON_FIELD_NUMBER: _ClassVar[int]
     STATE_TYPE_FIELD_NUMBER: _ClassVar[int]
@@ -288,11 +291,12 @@ class Schema(_message.Message):
     files: _containers.RepeatedScalarFieldContainer[bytes]
     indexes: _containers.RepeatedCompositeFieldContainer[Schema.Index]
     methods: _containers.RepeatedCompositeFieldContainer[Schema.Method]
+    objects: bool
     publishes: _containers.RepeatedScalarFieldContainer[str]
     singleton: bool
     state_type: str
     subscriptions: _containers.RepeatedCompositeFieldContainer[Schema.Method]
-    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ..., declared: bool = ..., singleton: bool = ..., subscriptions: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., publishes: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, state_type: _Optional[str] = ..., methods: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., files: _Optional[_Iterable[bytes]] = ..., indexes: _Optional[_Iterable[_Union[Schema.Index, _Mapping]]] = ..., declared: bool = ..., singleton: bool = ..., subscriptions: _Optional[_Iterable[_Union[Schema.Method, _Mapping]]] = ..., publishes: _Optional[_Iterable[str]] = ..., objects: bool = ...) -> None: ...
 
 class StaleWatches(_message.Message):
     __slots__ = ["requests"]
