@@ -269,7 +269,7 @@ private:
       });
     auto wait = host_->time_to_wake();
     for (auto again :
-         {objects_ ? objects_->trim(*host_->objects()) : std::nullopt,
+         {objects_ ? objects_->end_step(*host_->objects()) : std::nullopt,
           cache_ ? trim_cache() : std::nullopt})
       if (again)
         wait = std::min(wait.value_or(*again), *again);

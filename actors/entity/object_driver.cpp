@@ -9,8 +9,7 @@
 
 namespace troupe::entities {
 
-object_driver::object_driver(caf::event_based_actor& self,
-                             const entity_type& type,
+object_driver::object_driver(partition& self, const entity_type& type,
                              std::optional<partition_key> stored,
                              entity_runtime& runtime, data_plane& plane)
     : self_(self),
@@ -40,8 +39,8 @@ void object_driver::run_aside(std::size_t bytes, std::function<void()> work,
   if (runtime_.is_simulated) {
     work();
     if (ticket != 0)
-      self_.delayed_send(&self_, std::chrono::milliseconds{1}, done_atom::value,
-                         ticket);
+      self_.event_based_actor::delayed_send(
+          &self_, std::chrono::milliseconds{1}, done_atom::value, ticket);
     return;
   }
   // The other views of the description have static storage.
@@ -63,15 +62,21 @@ void object_driver::run_aside(std::size_t bytes, std::function<void()> work,
   });
 }
 
+void object_driver::after_commit(std::function<void()> done) {
+  waiting_.emplace(after_commit_.emplace_back(++last_ticket_), std::move(done));
+}
+
 void object_driver::finish(std::uint64_t ticket) {
   if (auto found = waiting_.extract(ticket))
     found.mapped()();
 }
 
 std::optional<std::chrono::nanoseconds>
-object_driver::trim(object_keeper& objects) {
+object_driver::end_step(object_keeper& objects) {
   using namespace std::chrono_literals;
   constexpr int evictions_max = 4096;
+  for (auto ticket : std::exchange(after_commit_, {}))
+    self_.when_kept([notify = notify_, ticket] { (*notify)(ticket); });
   auto& node = runtime_.object_memory();
   auto publish = [&] {
     account_.set(objects.cache().counted_bytes(), objects.oldest_use());

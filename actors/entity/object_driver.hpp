@@ -2,10 +2,10 @@
 
 #include <map>
 #include <memory>
-
-#include <caf/event_based_actor.hpp>
+#include <vector>
 
 #include <troupe/actors/entity/object_budget.hpp>
+#include <troupe/actors/partition/partition.hpp>
 #include <troupe/cluster/entity/objects/object_keeper.hpp>
 
 namespace troupe {
@@ -25,22 +25,23 @@ public:
   using done_atom = caf::atom_constant<caf::atom("object")>;
 
   /// `stored` is none unless the region is durable.
-  object_driver(caf::event_based_actor& self, const entity_type& type,
+  object_driver(partition& self, const entity_type& type,
                 std::optional<partition_key> stored, entity_runtime& runtime,
                 data_plane& plane);
 
   void finish(std::uint64_t ticket);
-  /// After each step. Returns when it should run again.
-  std::optional<std::chrono::nanoseconds> trim(object_keeper& objects);
+  /// After the writes of each step. Returns when it should run again.
+  std::optional<std::chrono::nanoseconds> end_step(object_keeper& objects);
 
   void run_aside(std::size_t bytes, std::function<void()> work,
                  std::function<void()> done) override;
+  void after_commit(std::function<void()> done) override;
   std::unique_ptr<record_source> open_records() override;
   bool is_blocked() override;
   std::chrono::nanoseconds read_clock() override;
 
 private:
-  caf::event_based_actor& self_;
+  partition& self_;
   const std::optional<partition_key> stored_;
   entity_runtime& runtime_;
   data_plane& plane_;
@@ -49,6 +50,7 @@ private:
   const std::shared_ptr<const std::function<void(std::uint64_t)>> notify_;
   object_budget::account account_;
   std::map<std::uint64_t, std::function<void()>> waiting_; // by ticket
+  std::vector<std::uint64_t> after_commit_;
   std::uint64_t last_ticket_ = 0;
 };
 

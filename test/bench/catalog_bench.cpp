@@ -5,7 +5,6 @@
 //                 [--seconds 2] [--outstanding 1024] [--entities 100000]
 //                 [--only TEXT] [--warm-up 1]
 #include <cstdio>
-#include <ctime>
 #include <latch>
 
 #include <test/protos/catalog.pb.h>
@@ -181,17 +180,6 @@ private:
     std::function<void(load&, load::result&)> run;
     std::vector<double> rates{}, cpu{}, p50{};
   };
-
-  // The stores apply and compact the initial data long after its commit.
-  static void await_rest() {
-    constexpr int applier_period = 5;
-    for (int left = 120, quiet = 0; left > 0 && quiet <= applier_period;
-         --left) {
-      auto before = std::clock();
-      std::this_thread::sleep_for(1s);
-      quiet = std::clock() - before < CLOCKS_PER_SEC / 8 ? quiet + 1 : 0;
-    }
-  }
 
   void add(std::string name, std::size_t outstanding, auto make) {
     name += " | " + grouped(static_cast<double>(outstanding));

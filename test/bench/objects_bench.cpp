@@ -2,7 +2,7 @@
 // book on ordered maps and in a durable partition actor. Three nodes run in
 // this process, with three replicas.
 //
-//   bench_objects rate|others|log [--orders 100000] [--rounds 3] [--seconds 2]
+//   bench_objects rate|others|log [--orders 100000] [--rounds 3] [--seconds 10]
 //   bench_objects memory [--orders 100000] [--books 30]
 #include <cstdio>
 #include <fstream>
@@ -114,7 +114,7 @@ void fill(auto send, order_source& orders) {
 
 load::result& measure(const arguments& args, auto make, std::size_t outstanding,
                       load::result& to) {
-  load all{0.5s, load::seconds{args.number("seconds", 2)}};
+  load all{0.5s, load::seconds{args.number("seconds", 10)}};
   {
     call_load calls{all, make, outstanding};
     all.measure(to, [] {});
@@ -150,8 +150,10 @@ void compare_rates(const arguments& args, troupe::node& node) {
       row_of("Durable partition actor",
              [&](const Order& m) { return node.ask<actor_book>("hot", m); })};
   for (auto round = args.count("rounds", 3); round > 0; --round)
-    for (auto& one : rows)
+    for (auto& one : rows) {
+      await_rest();
       one.rates.push_back(one.run());
+    }
   std::puts("| book | orders per second | relative rate |\n|---|---:|---:|");
   for (auto& one : rows)
     std::printf("| %s | %s | %.2f |\n", one.name,
@@ -177,6 +179,7 @@ void compare_others(const arguments& args, troupe::node& node) {
   std::vector<double> p99[std::size(cases)];
   for (auto round = args.count("rounds", 3); round > 0; --round)
     for (std::size_t i = 0; i < std::size(cases); ++i) {
+      await_rest();
       std::jthread work{[&](const std::stop_token& token) {
         while (!token.stop_requested())
           cases[i].second();

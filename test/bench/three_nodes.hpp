@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cmath>
+#include <ctime>
 #include <deque>
 #include <filesystem>
 #include <sstream>
@@ -24,6 +25,16 @@ inline std::string grouped(double number) {
   for (auto end = text.size(); end > 3;)
     text.insert(end -= 3, ",");
   return text;
+}
+
+/// The stores apply and compact data long after its commit.
+inline void await_rest() {
+  constexpr int applier_period = 5;
+  for (int left = 120, quiet = 0; left > 0 && quiet <= applier_period; --left) {
+    auto before = std::clock();
+    std::this_thread::sleep_for(std::chrono::seconds{1});
+    quiet = std::clock() - before < CLOCKS_PER_SEC / 8 ? quiet + 1 : 0;
+  }
 }
 
 /// Runs a cluster in this process, and passes its first node to `work`. The

@@ -13,7 +13,7 @@ duty write_snapshots(host_parts& host) {
             objects->keep_only(host.context.own());
             if (objects->has_pages_to_write())
               objects->write_pages();
-            return false; // the commits of other keys wait behind these pages
+            return false;
           },
           [=] { return !objects || objects->is_idle(); }};
 }

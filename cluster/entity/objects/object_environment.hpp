@@ -17,7 +17,12 @@ public:
   /// only behind work for about as many `bytes`.
   virtual void run_aside(std::size_t bytes, std::function<void()> work,
                          std::function<void()> done) = 0;
-  /// For such work. Null unless the region is durable.
+  /// Runs `done` in a later step, once this one is committed.
+  virtual void after_commit(std::function<void()> done) {
+    run_aside(
+        0, [] {}, std::move(done));
+  }
+  /// For work on another thread. Null unless the region is durable.
   virtual std::unique_ptr<record_source> open_records() = 0;
   /// The current `user_code` must not run, because it has crashed before.
   virtual bool is_blocked() = 0;

@@ -7,6 +7,7 @@ namespace troupe::entities {
 
 void object_keeper::start() {
   tasks.cancel_all();
+  awaits_commit_ = false;
   modulus_.reset();
   keep_only({.modulus = 0});
 }
@@ -181,7 +182,7 @@ void object_keeper::commit(std::string_view key, std::string_view events) {
     measure(*found, open.stored.bytes() + open.events.bytes.size());
     if (environment_.check_replay)
       check_replay(*found, open, events.size());
-    if ((cost >= snapshot_bytes
+    if ((cost >= 2 * snapshot_bytes
          || snapshot_bytes <= data_.limits.object_head_bytes)
         && may_save(*found))
       save(*found);
@@ -292,9 +293,12 @@ void object_keeper::save_aside(entry& one) {
       });
 }
 
+// The commits of other keys wait behind these pages, and so behind few.
 void object_keeper::write_pages() {
   flush();
-  writer_.write(4 * data_.limits.object_page_bytes);
+  writer_.write(2 * data_.limits.object_page_bytes);
+  awaits_commit_ = true;
+  environment_.after_commit([this] { awaits_commit_ = false; });
 }
 
 or_failure<bool> object_keeper::renew(std::string_view key) try {

@@ -61,7 +61,9 @@ public:
 
   // -- in the background ------------------------------------------------------
 
-  bool has_pages_to_write() const { return !writer_.empty(); }
+  bool has_pages_to_write() const {
+    return !writer_.empty() && !awaits_commit_;
+  }
   void write_pages();
   /// When the object that is evicted next was used.
   std::optional<time> oldest_use();
@@ -106,6 +108,7 @@ private:
   const time& now_;
   object_cache cache_{environment_};
   snapshot_writer writer_{table_};
+  bool awaits_commit_ = false; // of the last pages
   object_troubles troubles_;
   std::optional<std::uint32_t> modulus_; // of the last `keep_only`
   text_map<unlogged> unlogged_;

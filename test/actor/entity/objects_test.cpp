@@ -349,7 +349,7 @@ TEST_CASE("objects: a protobuf state can have events", "[actor][entity]") {
   c.deploy<listing>();
   CHECK(c.call<listing>("a", Read{}).get()->steps(299) == 300);
   auto stored = c.inspect<listing>("a");
-  CHECK(stored.object().event_bytes() < stored.object().snapshot_bytes());
+  CHECK(stored.object().event_bytes() < 2 * stored.object().snapshot_bytes());
   CHECK(stored.state().payload()
         == c.call<listing>("a", Read{}).get()->SerializeAsString());
 }
