@@ -35,7 +35,7 @@ file(GLOB_RECURSE node_headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
 list(FILTER node_headers EXCLUDE REGEX "^runtime/(cmake/|ctl/|nats/|postgres/|client.hpp|entity.hpp)")
 list(REMOVE_ITEM node_headers ${top_headers})
 set(client_headers ${node_headers})
-set(for_clients "^(cluster/|actors/protobuf/|runtime/(call/|client/|entity/|socket/|tls/|program.hpp))")
+set(for_clients "^(cluster/|actors/(protobuf/|payload/packed_state)|runtime/(call/|client/|entity/|socket/|tls/|program.hpp))")
 list(FILTER client_headers INCLUDE REGEX ${for_clients})
 list(FILTER node_headers EXCLUDE REGEX ${for_clients})
 

@@ -30,15 +30,17 @@ struct object_head {
 
   /// No protobuf message begins so. A program that expects one therefore fails
   /// at this key, and changes nothing.
+  static constexpr std::string_view mark{"\0\1", 2};
+
   static bool is_head(std::string_view state) {
-    return state.starts_with('\0');
+    return state.starts_with(mark);
   }
 
   /// A plain state counts as a snapshot.
   static object_head from(record_value state) {
     object_head head;
     if (state && is_head(*state)) {
-      auto rest = state->substr(1);
+      auto rest = state->substr(mark.size());
       read_fields(rest, head.number, head.has_snapshot, head.snapshot_bytes,
                   head.first_event, head.last_event, head.event_bytes,
                   head.event_cost, head.snapshot);
@@ -49,8 +51,9 @@ struct object_head {
     return head;
   }
   std::string text() const {
-    return joined_fields(0, number, has_snapshot, snapshot_bytes, first_event,
-                         last_event, event_bytes, event_cost, snapshot);
+    return std::string{mark}
+           + joined_fields(number, has_snapshot, snapshot_bytes, first_event,
+                           last_event, event_bytes, event_cost, snapshot);
   }
 
   bool has_pages() const { return snapshot.size() < snapshot_bytes; }

@@ -263,6 +263,7 @@ TEST_CASE("objects: an idle one leaves the memory", "[sim][entity]") {
   object_world w;
   auto key = key_in(0);
   w.grow(key, 3000);
+  w.record_of(key);
   auto& cache = w.host_of(key).objects()->cache();
   w.run_for(4min);
   CHECK(cache.bytes() > object_memory_factor * 3000);
