@@ -104,7 +104,7 @@ function statePanel(region, key, entity) {
       ['Type', entity.state.type],
       ['Object', entity.object && [`${format.bytes(entity.object.snapshot_bytes)} of snapshot`,
         `${format.bytes(entity.object.event_bytes)} of later events`,
-        entity.object.memory_bytes ? `${format.bytes(entity.object.memory_bytes)} in memory` : 'not in memory'].join(', ')],
+        `${format.bytes(entity.object.memory_bytes)} in memory`].join(', ')],
       ['Partition', owner && [partitionLink({region, ...owner}), ' on ', nodeLink(owner.node)]],
       ['Held by', entity.hold && stepText(entity.hold)],
       ['Steps with an undo', Boolean(entity.receipt_count) &&

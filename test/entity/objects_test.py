@@ -30,7 +30,8 @@ class Objects(ClusterCase):
         self.assertIn("dear <diary>", self.ctl("entity", "diary", "small"))
         self.assertIn("too large to show", self.ctl("entity", "diary", "large"))
         self.assertEqual(self.ctl("entities", "diary").split(), ["large", "small"])
-        self.assertEqual(dict(self.client.scan("diary")), {"large": None, "small": None})
+        self.assertEqual(dict(self.client.scan("diary")),
+                         {"large": None, "small": None})
 
         self.ctl("migrate", "diary", "first", "troupe.RenewSnapshot", "--wait")
         stored = self.get("/v1/regions/diary/entity?key=large")["object"]
@@ -43,7 +44,8 @@ class Objects(ClusterCase):
             self.add(key, "later")
         path = Path(self.folder) / "diaries.jsonl"
         path.write_text("".join(lines[:5]))
-        self.refuses("lacks the last pieces of the key 'large'", "import", "diary", path)
+        self.refuses("lacks the last pieces of the key 'large'",
+                     "import", "diary", path)
         self.assertEqual(self.add("large", ""), size + 6)
         path.write_text("".join(lines))
         self.ctl("import", "diary", path)

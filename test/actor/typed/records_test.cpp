@@ -9,6 +9,8 @@
 
 using namespace rooms;
 
+#include <caf/after.hpp>
+
 namespace {
 
 struct sequence {
