@@ -28,7 +28,7 @@ mutant(object_pages_of_a_lost_owner_stay sim_entity cluster/entity/store/object_
 mutant(object_timer_does_not_wait sim_entity cluster/entity/execution/timer_runner.cpp
   "!context_.is_busy(key)" "!data_.holds().has(key)" ${objects})
 # INV-OBJECT-5
-mutant(object_is_evicted_before_its_use actor_entity cluster/entity/objects/object_cache.cpp
-  "one.is_awaited = true;" "" "objects: a large one is served*")
+mutant(object_is_evicted_before_its_use sim_entity cluster/entity/objects/object_cache.cpp
+  "one.is_awaited = true;" "" "objects: a loaded one awaits*")
 mutant(object_is_rebuilt_under_backpressure sim_entity cluster/entity/execution/executor.cpp
   "if (!current_.is_costly_to_discard())" "if (true)" "objects: backpressure*")

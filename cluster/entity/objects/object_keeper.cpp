@@ -187,7 +187,7 @@ void object_keeper::commit(std::string_view key, std::string_view events) {
         && may_save(*found))
       save(*found);
   }
-  if (unlogged_bytes_ >= data_.limits.object_page_bytes)
+  if (unlogged_bytes_ >= data_.limits.step_bytes / 16) // the budget sees writes
     flush();
 }
 

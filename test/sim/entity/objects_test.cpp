@@ -110,6 +110,21 @@ TEST_CASE("objects: a load holds up its key alone [INV-OBJECT-4]",
   CHECK(ids_in(record.notes()) == ids{3});
 }
 
+TEST_CASE("objects: a loaded one awaits its calls for a second [INV-OBJECT-5]",
+          "[sim][entity]") {
+  object_world w;
+  auto key = key_in(0);
+  w.grow(key, 5000);
+  w.restart(0);
+  auto& objects = *w.host_of(key).objects();
+  REQUIRE(w.host_of(key).must_wait(key));
+  while (!objects.is_idle())
+    w.run_for(1ms);
+  CHECK_FALSE(objects.oldest_use());
+  w.run_for(1s);
+  CHECK(objects.oldest_use());
+}
+
 TEST_CASE("objects: backpressure refuses without a rebuild", "[sim][entity]") {
   object_world w{1, {.backlog_bytes = 20'000, .flow_bytes = 600}};
   auto key = key_in(0);
