@@ -21,7 +21,7 @@ static void run_until_done(world& w, const ledger& calls,
 
 // Either all idle cursors are erased, or the time also goes back.
 static void choose_time_faults(world& w) {
-  if (w.random.below(3) > 0) {
+  if (w.random.below(3) > 0 || w.idle_cursors == 0) {
     w.idle_cursors = 0;
     w.deploy(troupe::entities::typed_api<recorder>::type());
   }
